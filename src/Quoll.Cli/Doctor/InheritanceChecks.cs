@@ -70,7 +70,9 @@ internal static class InheritanceChecks
         // Apache's server ignores the key, so it needs no session.
         if (server.Program.Length > 0 && !server.Program.StartsWith("quoll-", StringComparison.Ordinal))
             return new(server, null, null);
-        if (server is not { Serves: true, IsAsked: true } || survey.Failures.ContainsKey(server.Name))
+        if (!server.IsAsked)
+            return new(server, null, "that server cannot be queried. Add its client address to --server.");
+        if (!server.Serves || survey.Failures.ContainsKey(server.Name))
             return new(server, null, "no session could be opened on that server.");
         try
         {

@@ -108,6 +108,12 @@ internal static class ServerChecks
                 Weight.Fault, "The servers refuse to create a znode.",
                     "Check their logs for a full disk or a lack of memory.");
         }
+        catch (ZooKeeperException e) when (e.Error == Protocol.ErrorCode.InvalidAcl)
+        {
+            return Finding.Warn(
+                "The leader's clock was not checked: the servers refuse to create a znode with an open ACL in /.",
+                "If inheritAcls lists /, restrict the ACL of / first.");
+        }
         catch (ZooKeeperException e)
         {
             return Finding.Warn(

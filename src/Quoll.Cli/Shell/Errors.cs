@@ -21,6 +21,8 @@ internal static class Errors
             ErrorCode.NoNode when e is not TransactionFailedException => null,
             ErrorCode.NoAuth => "whoami shows your identities, and getAcl shows who has access. "
                 + "Add an identity with addauth or --auth.",
+            ErrorCode.InvalidAcl => "Check the ACL's schemes and ids. If the servers have inheritAcls, "
+                + "give the znode a restricted ACL, or first restrict its parent's with setAcl.",
             ErrorCode.NotEmpty => "deleteall removes a znode with all below it.",
             ErrorCode.BadVersion => "Another client has changed the znode: read it again, or omit the version.",
             ErrorCode.QuotaExceeded => "listquota shows the limits.",

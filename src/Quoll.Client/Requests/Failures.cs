@@ -80,7 +80,8 @@ internal static class Failures
         ErrorCode.NotEmpty => "the znode has children. Delete them first",
         ErrorCode.NoAuth => "the ACL does not allow it. Add credentials that have the permission",
         ErrorCode.AuthFailed => "the server rejected the credentials. Check their user and password",
-        ErrorCode.InvalidAcl => "the ACL is invalid. Check its schemes and ids; AclEntry.Creator needs credentials",
+        ErrorCode.InvalidAcl => "the ACL is invalid. Check its schemes and ids; AclEntry.Creator needs credentials. "
+            + "If the servers have inheritAcls, an open ACL needs a parent with a restricted one",
         ErrorCode.NoChildrenForEphemerals =>
             "the parent is ephemeral and cannot have children. Use a persistent parent",
         ErrorCode.BadArguments => "the server rejected the arguments. Its log has the reason",

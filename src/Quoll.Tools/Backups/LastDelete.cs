@@ -11,7 +11,7 @@ namespace Quoll.Tools.Backups;
 internal readonly record struct EarlierDeletes(long Count, long LastTime, Zxid RunBegan, long RunCount)
 {
     public string Describe(string path) =>
-        $"{Plural.Of(Count, "earlier delete")} below {path} {(Count == 1 ? "was" : "were")} not undone. "
+        $"This undo does not cover {Plural.Of(Count, "earlier delete")} below {path}. "
         + $"The last was at {BackupPoint.TextOf(DateTimeOffset.FromUnixTimeMilliseconds(LastTime))}, "
         + $"in a series of {RunCount} by one session.";
 }

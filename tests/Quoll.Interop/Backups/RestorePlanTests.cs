@@ -146,7 +146,7 @@ public sealed class RestorePlanTests(RecipeServers servers)
         var run = await UndeleteAsync(server);
         run.Success();
 
-        Assert.Matches("3 earlier deletes below /a were not undone.*series of 2", run.Errors);
+        Assert.Matches("does not cover 3 earlier deletes below /a[.] .*series of 2", run.Errors);
         await shell.DoAsync(run.Errors.Split("run: quoll ")[1].Trim());
         Assert.NotNull(await client.ExistsAsync("/a/b/c"));
         Assert.Equal(["b"], (await client.GetChildrenAsync("/a")).Names);

@@ -138,7 +138,7 @@ public sealed class InheritedAclTests
         await AssertSaysAsync(shell, "cp /app /gone", 1, "First create it", "Nothing was written");
         await AssertSaysAsync(
             shell, "cp /zookeeper/quota /app/a", 1, "First restrict the ACL of /app", "Nothing was written");
-        await AssertSaysAsync(shell, "create /app/a", 1, "Acl is not valid");
+        await AssertSaysAsync(shell, "create /app/a", 1, "Acl is not valid", "inheritAcls");
         await server.UntilSaidAsync("First give /app an ACL");
     }
 
