@@ -93,7 +93,7 @@ internal static partial class ServerLogMessages
     public static partial void TreeIsFull(this ILogger logger, long count, string state);
 
     [LoggerMessage(463, LogLevel.Information,
-        "the tree has shrunk to {Size:0.00} of the {Limit:0.00} MB of memory allowed for it")]
+        "the tree has shrunk below the warning level: it uses {Size:0.00} MB of memory, of {Limit:0.00} MB allowed")]
     public static partial void TreeHasShrunk(this ILogger logger, double size, double limit);
 
     [LoggerMessage(641, LogLevel.Warning,

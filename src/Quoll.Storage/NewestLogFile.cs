@@ -52,6 +52,6 @@ internal sealed class NewestLogFile(IDisk disk, string snapshots, string logs)
             return null;
         return $"{logs} does not have {text.Trim()}, the newest log of this server: is its volume missing? The log has "
             + $"the changes since {first}. If the log is lost for good, delete {Path.Combine(snapshots, Name)} and "
-            + "start again";
+            + "start again; that file only records which log is the newest";
     }
 }

@@ -82,7 +82,8 @@ internal sealed class Guards(AdminSettings settings, Gate gate, PeerLoop loop)
         if (await IsKnownAsync(loop, caller.Identities))
             return;
         gate.OnFailed(caller, caller.Identities[^1].Scheme, caller.User, "no ACL names this identity");
-        throw Refuse("unknown-user", $"No ACL names {caller.User} with this password. Sign in as a user in an ACL, or as the superuser.");
+        throw Refuse("unknown-user", $"The password is wrong, or {caller.User} is not listed in any ACL. "
+            + "Sign in as a listed user, or as the superuser.");
     }
 
     private static ApiException Foreign() => Refuse("foreign-page", "Cross-origin requests are not allowed.");

@@ -57,7 +57,7 @@ internal sealed record InitPlan(string[] Servers, string[] Applications, DateTim
 
         // With --servers, this repeats the first run.
         if (request is { Days: not null, Servers: null })
-            throw new UsageException("All certificates expire together, so --days needs --renew.");
+            throw new UsageException("--days needs --renew: added certificates expire with the existing ones.");
         return kept > now ? kept : throw new ShellException($"The certificates expired at {kept:u}. Use --renew.");
     }
 

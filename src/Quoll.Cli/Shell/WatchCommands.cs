@@ -80,7 +80,7 @@ internal static class WatchCommands
         {
             var kinds = only.Where(each => invocation.Get(each.Option)).Aggregate(default(WatchKinds), (all, each) => all | each.Kinds);
             if (await invocation.Shell.Watches.RemoveAsync(invocation.Get(path), kinds == 0 ? WatchKinds.All : kinds) == 0)
-                throw new ShellException($"This prompt has no such watch on {invocation.Get(path)}.");
+                throw new ShellException($"This shell session has no such watch on {invocation.Get(path)}.");
         }, [path, local, .. only.Select(each => each.Option)]);
 
         static Option<bool> Flag(string name, string what) => new(name) { Description = what };

@@ -32,7 +32,7 @@ internal sealed record ReloadPlan(ServerConfig Next, IReadOnlyList<string> Chang
     private static IEnumerable<string> Objections(ServerConfig running, ServerConfig wanted)
     {
         if (running.Quorum.HasOthers && !wanted.Quorum.HasOthers)
-            yield return "the server.N entries of the ensemble are missing. Restore them, or restart the server";
+            yield return "the server.N entries of the ensemble are missing. Restore them, or restart to run standalone";
         var keepsKerberos = running.Sasl.Service is not null && wanted.Sasl.Service is not null;
         if (running.Sasl.Passwords is not null && wanted.Sasl.Passwords is null && !keepsKerberos)
         {

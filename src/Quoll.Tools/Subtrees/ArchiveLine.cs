@@ -134,7 +134,7 @@ internal static partial class ArchiveLine
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or FormatException)
         {
-            throw new CopyException($"Line {number} was not written by export: {e.Message}");
+            throw new CopyException($"Line {number} is not in the export format: {e.Message}");
         }
     }
 

@@ -150,7 +150,7 @@ internal sealed class CounterPlan(ZooKeeperClient client, RestoreRules rules, Ca
         {
             Warnings.Add(
                 $"New sequential znodes below {parent.Path} will sort before the copied ones: the copied sequence "
-                + "numbers are too far above the parent's sequence counter.");
+                + "numbers are so high that the parent's sequence counter could not be raised to them.");
             HasFailed |= parent.OfSource is not null && rules.Kind != RestoreKind.Import;
         }
 

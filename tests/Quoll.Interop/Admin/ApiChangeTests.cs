@@ -101,7 +101,8 @@ public sealed class ApiChangeTests : IAsyncLifetime
         Assert.Equal((0, 1, 1, 0), await ImportAsync(lines, "replace"));
         Assert.Equal("text", Encoding.UTF8.GetString((await _client.GetAsync("/copy")).Data));
         Assert.StartsWith("ann:", (await _api.GetAsync("znodes/copy/bytes")).GetProperty("acl")[0].GetProperty("id").GetString());
-        Assert.StartsWith("Line 1 was not written by export", await FaultOfImportAsync("what?"), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Line 1 is not in the export format", await FaultOfImportAsync("what?"), StringComparison.Ordinal);
     }
 
     [Fact]

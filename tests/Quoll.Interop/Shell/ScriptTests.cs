@@ -18,7 +18,7 @@ public sealed class ScriptTests(RecipeServers servers)
             script.Send(line);
         await script.ExpectAsync("'get path [watch]' has been deprecated. Please use 'get [-s] [-w] path' instead.");
         await script.ExpectAsync("1");
-        await script.ExpectAsync("This prompt has no such watch on /w.");
+        await script.ExpectAsync("This shell session has no such watch on /w.");
         await script.ExpectAsync(line => line.StartsWith(
             "WATCHER:: WatchedEvent state:SyncConnected type:NodeDataChanged path:/w", StringComparison.Ordinal));
 

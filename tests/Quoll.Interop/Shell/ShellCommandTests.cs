@@ -131,7 +131,7 @@ public sealed class ShellCommandTests(RecipeServers servers)
         await File.WriteAllTextAsync(file, "{\"path\":\"/x\"}\n", TestContext.Current.CancellationToken);
         var (code, printed) = await shell.RunAsync("import", "/third", "-f", file);
         Assert.Equal(1, code);
-        Assert.StartsWith("Line 1 was not written by export", printed[0]);
+        Assert.StartsWith("Line 1 is not in the export format", printed[0]);
 
         // A failed export leaves the previous file unchanged, and no other file behind.
         Assert.Equal(1, (await shell.RunAsync("export", "/nope", "-f", file)).Code);
