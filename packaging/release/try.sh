@@ -56,8 +56,8 @@ run_tests() {
   for trial in "${trials[@]}"; do
     filters+=(--filter-method "Quoll.Interop.$trial*")
   done
-  QUOLL_RELEASE=$release test_project Quoll.Interop "${filters[@]}" --filter-not-trait server=Apache --fail-skips on \
-    --output Detailed | tee "$logs/trials"
+  QUOLL_RELEASE=$release test_project Quoll.Interop "${filters[@]}" --filter-not-trait server=Apache --fail-skips on |
+    tee "$logs/trials"
   for trial in "${trials[@]}"; do
     grep -q "^passed Quoll.Interop.$trial" "$logs/trials" || fail "no test of $trial has run"
   done
