@@ -13,6 +13,7 @@ internal sealed class OpenSslAuthority : IDisposable
     private readonly TempDirectory _files = new();
     private readonly HttpListener _web = new();
     private readonly string _address = $"http://127.0.0.1:{LoopbackPorts.Free()}/";
+    private Task _serving = Task.CompletedTask;
 
     public string Trust => File("ca.crt");
 
@@ -54,7 +55,7 @@ internal sealed class OpenSslAuthority : IDisposable
         await authority.RunAsync($"touch index; openssl req -x509 -newkey {key} -nodes -subj /CN=ca -keyout ca.key -out ca.crt");
         authority._web.Prefixes.Add(authority._address);
         authority._web.Start();
-        _ = authority.ServeAsync();
+        authority._serving = authority.ServeAsync();
         return authority;
     }
 
@@ -82,6 +83,9 @@ internal sealed class OpenSslAuthority : IDisposable
     public void Dispose()
     {
         _web.Close();
+
+        // OpenSSL may still be writing an answer into the folder.
+        Task.WaitAny([_serving], TimeSpan.FromSeconds(30));
         _files.Dispose();
     }
 
