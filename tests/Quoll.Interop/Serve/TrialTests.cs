@@ -111,7 +111,7 @@ public sealed class TrialTests : IDisposable
 
         using var trial = await StartAsync(lan);
 
-        Assert.Matches(@"server 1: .*no console: the port 8080.*\n.*server 2: .*console http", $"{trial}");
+        Assert.Matches(@"server 1: .*no console: cannot listen on port 8080.*\n.*server 2: .*console http", $"{trial}");
     }
 
     [Fact]
