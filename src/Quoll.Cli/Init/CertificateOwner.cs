@@ -5,7 +5,7 @@ using Quoll.Server.Tls;
 
 namespace Quoll.Cli.Init;
 
-/// <summary>What a certificate says about a server or a client.</summary>
+/// <summary>The subject, host name and key usages of the certificate of a server or client.</summary>
 internal sealed record CertificateOwner(string Subject, string Host, string[] Uses)
 {
     // A host name can be too long for a subject. No application has a dot in its name, so none has this identity.

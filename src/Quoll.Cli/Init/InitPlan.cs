@@ -8,7 +8,7 @@ namespace Quoll.Cli.Init;
 /// <summary>The options of one run of <c>quoll init</c>.</summary>
 internal sealed record InitRequest(string[]? Servers, string[] Applications, bool Renews, int? Days);
 
-/// <summary>What the folder must contain. A run saves this first, so that the next one can complete its work.</summary>
+/// <summary>The names and the expiry date. A run saves them first, so that the next can complete its work.</summary>
 internal sealed record InitPlan(string[] Servers, string[] Applications, DateTimeOffset Expires)
 {
     public const string FileName = "init.cfg";
