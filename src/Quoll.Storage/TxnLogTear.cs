@@ -6,8 +6,8 @@ using Quoll.Protocol.Checksums;
 namespace Quoll.Storage;
 
 /// <summary>
-/// Examines an incomplete record and the bytes after it, and distinguishes the traces of a crash from damage. A crash loses only sectors of
-/// the one group that was being written; docs/internals/storage.md has the reasoning.
+/// Examines an incomplete record and the bytes after it, and distinguishes the traces of a crash from corruption. A
+/// crash loses only sectors of the one group that was being written; docs/reference/disk.md has the reasoning.
 /// </summary>
 /// <param name="written">From the beginning of the record to the last byte of the file that is not zero; never empty.</param>
 /// <param name="position">The offset of the record in the file.</param>
