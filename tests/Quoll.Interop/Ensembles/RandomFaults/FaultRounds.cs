@@ -123,7 +123,8 @@ internal sealed class FaultRounds
         if (!first.MayOverlap || random.NextDouble() >= 0.4)
             return [first];
 
-        // Beside Apache's servers, a leader that fails during a reconfig may have no successor (mixed-ensembles.md).
+        // Beside Apache's servers, a leader that fails during a reconfig may have no successor
+        // (docs/reference/ensembles.md).
         var second = possible.Last(fault => fault.MayOverlap && fault.Victim != first.Victim);
         var changesMembers = first.Kind == FaultKind.Reconfig || second.Kind == FaultKind.Reconfig;
         return HasApache && changesMembers ? [first] : [first, second];

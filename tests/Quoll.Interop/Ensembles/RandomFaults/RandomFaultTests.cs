@@ -65,7 +65,7 @@ public sealed class RandomFaultTests : IDisposable
         Places = number => lan.PlaceOf(number) with { Program = OtherAt(number) is null or Apache ? null : [Beside!] },
         Environment = number => _disks[number - 1].Environment,
 
-        // mixed-ensembles.md requires this setting of Apache's servers.
+        // docs/reference/ensembles.md requires this setting of Apache's servers.
         OwnSettings = number =>
             KindOf(number) == ServerKind.Apache ? ["snapshotSizeFactor=-1"] : _disks[number - 1].MountFor(number),
     };
