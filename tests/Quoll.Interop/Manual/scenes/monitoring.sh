@@ -3,7 +3,26 @@ scene_monitoring() {
   ensemble
   run 'quoll status'
   run 'quoll top'
+  read_the_log
+  find_a_lock_holder
   sample monitoring metricsProvider >> /etc/quoll/zoo.cfg
   systemctl restart quoll
   eventually curl --fail http://zk1:7000/metrics
+}
+
+read_the_log() {
+  eventually has_logged info:
+  run journalctl | shows 'info: Quoll'
+  run logLevel
+  quoll ls /
+  eventually has_logged 'session .* created' --priority=debug..debug
+}
+
+find_a_lock_holder() {
+  local waiting
+  for waiting in 0 1; do
+    quoll lock /jobs/report --timeout 40s -- sleep infinity &
+    eventually sh -c "quoll locks /jobs -o json | grep '\"waiting\": *$waiting'"
+  done
+  run 'quoll locks'
 }
