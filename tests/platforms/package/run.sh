@@ -9,7 +9,8 @@ chmod 755 "$files"
 mkdir -p "$files"/{waiting,shown,samples,quoll/{new,old}}
 cp "$2" "$files/quoll/new"
 cp "$3" "$files/quoll/old"
-cp --recursive --parents tests/{platforms,Quoll.Interop/Manual} packaging/deb/zoo.cfg "$files/quoll"
+cp --recursive --parents tests/{platforms,Quoll.Interop/Manual} packaging/deb/zoo.cfg docs/operate/restarts.md \
+  "$files/quoll"
 [ "$4" != s3 ] || cp "$(command -v minio)" "$files"
 
 # The manual builds the package in the command that installs it. Here, it must install the given one.

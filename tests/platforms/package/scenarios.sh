@@ -5,6 +5,7 @@ set -e
 . /mnt/quoll/tests/Quoll.Interop/Manual/steps.sh
 . tests/Quoll.Interop/Manual/scenes/checklist.sh
 . tests/Quoll.Interop/Manual/scenes/security.sh
+. tests/Quoll.Interop/Manual/scenes/upgrade.sh
 . tests/platforms/package/takeover.sh
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_MODE=a
 reboot_code=133
@@ -261,7 +262,7 @@ scenario_upgrade() {
   run 'cp /usr/bin/quoll'
   run ./old/
   reload_units
-  run --can-stop
+  restart_with_newer_program
   ensemble_runs old
   run 'quoll-new status'
   check_writer
