@@ -2,6 +2,10 @@
 scene_backups() {
   ensemble
   quoll create -p /app/config first
+  quoll deleteall --yes /app
+  confirm undelete
+  quoll get /app/config | shows first
+
   run '--keep 30d'
   run 'backup verify'
   quoll delete /kept

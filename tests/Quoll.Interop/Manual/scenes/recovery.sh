@@ -7,7 +7,7 @@ scene_recovery() {
   eventually has_logged 'The file is corrupt, and may contain acknowledged writes' --priority=err
   eventually quoll leader --server zk2,zk3
   run 'quoll leader'
-  run /damaged
+  run /corrupt
   run 'systemctl start'
   have_kept zk1 zk2 zk3
   eventually has_logged 'its disk was lost'
