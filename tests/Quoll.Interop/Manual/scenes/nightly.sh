@@ -2,6 +2,8 @@
 # The blocks of all pages that follow <!-- nightly -->. They share one build, and the machine's network.
 scene_nightly() {
   unset DOTNET_TC_CallCounting
+  run 'dotnet build'
+  artifacts/bin/Quoll.Cli/release/quoll --version
   while grep -qxF 'dotnet publish -c Release src/Quoll.Cli' /mnt/waiting/*; do
     . "$(take 'dotnet publish -c Release src/Quoll.Cli' --line-regexp)"
   done

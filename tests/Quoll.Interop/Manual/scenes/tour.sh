@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 scene_tour() {
   export TZ=UTC
+  install -D "$program" artifacts/bin/Quoll.Cli/release/quoll
   run 'export PATH'
   begin 'serve --ensemble 3' > /mnt/trial.log
   eventually grep 'Ctrl+C' /mnt/trial.log
