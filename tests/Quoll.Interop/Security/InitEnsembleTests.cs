@@ -77,7 +77,7 @@ public sealed class InitEnsembleTests : IAsyncDisposable
 
     private string Shown(string language)
     {
-        var page = File.ReadAllText($"{PackagingScript.Source}/docs/program/mutual-tls.md");
+        var page = File.ReadAllText($"{PackagingScript.Source}/docs/program/other-clients.md");
         return Assert.Single(Regex.Matches(page, $"(?s)```{language}\n(.*?)\n```")).Groups[1].Value
             .Replace("zk1:2281,zk2:2281,zk3:2281", _ensemble.Addresses, StringComparison.Ordinal)
             .Replace("/etc/app", _ensemble.FolderOf("app"), StringComparison.Ordinal);

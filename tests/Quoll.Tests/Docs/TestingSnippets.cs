@@ -36,7 +36,7 @@ public sealed class TestingSnippets
         await client.CreateAsync("/locks", cancellationToken: TestContext.Current.CancellationToken);
         var sessionId = (await client.GetSessionAsync(TestContext.Current.CancellationToken)).Id;
 
-        await zk.Leader!.StopAsync();                     // another server takes over; acknowledged changes stay
+        await zk.Leader!.StopAsync();                     // another server takes over; confirmed writes stay
         await zk.Servers[0].CrashAsync();                 // as a power failure: its disk loses what was not synced
         await zk.Servers[0].StartAsync();                 // restarts with the data on its disk
         await zk.Servers[0].WaitUntilServingAsync();      // the two servers need a moment for a new election
@@ -48,7 +48,7 @@ public sealed class TestingSnippets
         zk.Faults.Isolate(zk.Servers[2]);                 // from all other servers and from clients
         zk.Faults.Partition([0], [1, 2]);                 // separates servers; clients still reach all of them
         zk.Faults.Freeze(zk.Servers[1]);                  // suspends the server; its connections stay open
-        zk.Faults.StallDisk(zk.Servers[1]);               // its writes wait and are not acknowledged
+        zk.Faults.StallDisk(zk.Servers[1]);               // its writes wait and are not confirmed
         zk.Faults.Delay(TimeSpan.FromMilliseconds(50));   // between servers; DelayClients: between clients and servers
         zk.Faults.BreakClients(zk.Servers[1]);
         zk.Faults.BreakAtMessage(7);                      // loses the seventh message from now on, and breaks its connection
