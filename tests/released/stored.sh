@@ -3,6 +3,7 @@
 #   stored.sh write PROGRAM ARCHIVE   lets the release's program write each kind of file that it knows
 #   stored.sh check PROGRAM ARCHIVE   checks that a later program reads in them what the release has read
 set -euo pipefail
+here=$(dirname "$(realpath "$0")")
 quoll=$(realpath "$2") archive=$(realpath "$3") work=$(mktemp -d)
 trap 'jobs -p | xargs --no-run-if-empty kill -9; cat "$work/log"; rm -rf "$work"' EXIT
 cd "$work"
@@ -132,6 +133,66 @@ check_mark() {
   crash
 }
 
+# Starts the only server of the folder "secure", with the files that install.sh would copy.
+start_secure() {
+  sed "s|/etc/quoll|$work/secure/servers/localhost|; s|/var/lib/quoll|$work/secure-data|" \
+    secure/servers/localhost/zoo.cfg > zoo.cfg
+  "$quoll" serve zoo.cfg >> log 2>&1 &
+}
+
+as_client() { "$quoll" "${@:2}" --server localhost:2281 --client-configuration "$1/client.cfg" --timeout 40; }
+
+write_init() {
+  "$quoll" init secure --servers localhost --clients app --days 3650
+  mkdir secure-data && cp secure/servers/localhost/myid secure-data && touch secure-data/initialize
+  start_secure
+  as_client secure/clients/admin setAcl / world:anyone:r
+  as_client secure/clients/admin create /app kept x509:CN=app:cdrwa
+  crash
+}
+
+# The released files work as they are. After a renewal, so do the new ones, beside a client with its old certificate.
+check_init() {
+  start_secure
+  as_client secure/clients/app get /app | diff <(printf kept) -
+  crash
+  cp -r secure/clients/app released-app
+  "$quoll" init secure --renew --days 30 --clients billing
+  if cmp --silent {released-,secure/clients/}app/client.pem; then echo "app was not renewed" >> log; return 1; fi
+  start_secure
+  as_client released-app create /app/old
+  as_client secure/clients/app create /app/new
+  as_client secure/clients/billing whoami | grep CN=billing
+  crash
+}
+
+closed_tree() { printf '%s\n' '{"path":"","data":"","acl":"world:anyone:r"}' '{"path":"/child","data":""}'; }
+
+# An import without a login leaves the entry of a random user. With inheritAcls, a login leaves its own and a mark.
+write_killed_copies() {
+  start killed inheritAcls=/marked
+  closed_tree | "$here/kill_at_sync.py" "$quoll" import /random
+  closed_tree | "$here/kill_at_sync.py" "$quoll" import /marked --auth digest:ann:secret
+  ask getAcl /random | tee killed.txt | grep quoll-temporary-
+  ask getAcl /marked | tee -a killed.txt | grep 0.0.0.0/32
+  crash
+}
+
+# Both entries are recognized as temporary: no new znode inherits one, and repeating the import removes it.
+check_killed_copies() {
+  local final=$'\'world,\'anyone\n: r'
+  start killed inheritAcls=/marked,/random
+  { ask getAcl /random && ask getAcl /marked; } | diff killed.txt -
+  for root in /random /marked; do
+    ask create $root/new
+    ask getAcl $root/new | diff <(echo "$final") -
+  done
+  closed_tree | ask import /random --overwrite
+  closed_tree | "$quoll" import /marked --overwrite --auth digest:ann:secret
+  for root in /random /marked; do ask getAcl $root | diff <(echo "$final") -; done
+  crash
+}
+
 write() {
   start data
   {
@@ -156,6 +217,7 @@ write() {
   fi
   if "$quoll" --help | grep '^ *rejoin '; then write_histories; fi
   if "$quoll" --help | grep '^ *undelete '; then write_counter; write_mark; fi
+  if "$quoll" --help | grep '^ *init '; then write_init; write_killed_copies; fi
   tar --create --gzip --numeric-owner --file="$archive" --exclude=./log --exclude='./zoo.cfg*' .
 }
 
@@ -179,6 +241,8 @@ check() {
   [ ! -d voter1 ] || check_histories
   [ ! -d counter ] || check_counter
   [ ! -d marked1 ] || check_mark
+  [ ! -d secure ] || check_init
+  [ ! -d killed ] || check_killed_copies
 }
 
 case $1 in
