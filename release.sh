@@ -56,6 +56,8 @@ if origin=$(git config remote.origin.url); then
   git -C "$logs/quoll" remote set-url origin "$origin"
 fi
 
+"$logs/quoll/packaging/release/audit.sh"
+
 rm -rf "$release.untried"
 "$logs/quoll/packaging/release/build.sh" "$release.untried" "$version"
 report "all files are built"
