@@ -1,10 +1,6 @@
 using System.CommandLine;
-using System.ComponentModel;
-using System.Diagnostics;
-using System.Globalization;
 using Quoll.Client;
 using Quoll.Client.Requests;
-using Quoll.Protocol.Platform;
 using Quoll.Recipes;
 
 namespace Quoll.Cli.Shell;
@@ -12,8 +8,6 @@ namespace Quoll.Cli.Shell;
 /// <summary>Commands that run a program while they hold a lock or lead.</summary>
 internal static class RunCommands
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
-
     public static IEnumerable<Command> All(ShellContext shell) => [Lock(shell), Elect(shell)];
 
     private static Argument<string[]> Program() => new("command")
@@ -58,7 +52,7 @@ internal static class RunCommands
                 throw new ShellException($"Timed out waiting for the lock {theLock.Path}.");
             await using (held)
             {
-                invocation.ExitCode = await RunAsync(held, invocation.Get(program), invocation.Stop)
+                invocation.ExitCode = await LockedJob.RunAsync(held, invocation.Get(program), invocation.Stop)
                     ?? throw new ShellException(Ended("the lock", held, invocation.Get(program)));
             }
         }, path, program, wait, containers);
@@ -76,7 +70,7 @@ internal static class RunCommands
             while (true)
             {
                 await using var leadership = await election.CampaignAsync(invocation.Stop);
-                if (await RunAsync(leadership, invocation.Get(program), invocation.Stop) is { } code)
+                if (await LockedJob.RunAsync(leadership, invocation.Get(program), invocation.Stop) is { } code)
                 {
                     invocation.ExitCode = code;
                     return;
@@ -89,54 +83,4 @@ internal static class RunCommands
 
     private static string Ended(string what, LockHandle lost, string[] command) =>
         $"Lost {what} at {lost.Path}, so {command[0]} was stopped.";
-
-    /// <returns>The program's exit code; null if the lock was lost, and the program was ended.</returns>
-    private static async Task<int?> RunAsync(LockHandle held, string[] command, CancellationToken stop)
-    {
-        var start = new ProcessStartInfo(command[0], command[1..]);
-        start.Environment["QUOLL_FENCING_TOKEN"] = held.FencingToken.ToString(CultureInfo.InvariantCulture);
-        start.Environment["QUOLL_PATH"] = held.Path;
-        try
-        {
-            using var process = Process.Start(start)!;
-            using var end = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, stop);
-            try
-            {
-                await process.WaitForExitAsync(end.Token);
-            }
-            catch (OperationCanceledException)
-            {
-                await EndAsync(process, held);
-                if (!stop.IsCancellationRequested)
-                    return null;
-            }
-
-            return process.ExitCode;
-        }
-        catch (Win32Exception e)
-        {
-            throw new UsageException($"{command[0]}: {e.Message}");
-        }
-    }
-
-    // Sends SIGTERM first, and kills the program if it does not end in time. Windows has no such signal.
-    private static async Task EndAsync(Process process, LockHandle held)
-    {
-        var isAsked = ProcessSignals.TryAskToEnd(process);
-        using var timeout = new CancellationTokenSource(isAsked ? Timeout : TimeSpan.Zero);
-
-        // A lock counts as lost one margin before another client can have it.
-        using var danger = new CancellationTokenSource();
-        await using var whenLost = held.Lost.Register(() => danger.CancelAfter(held.Session.Margin / 2));
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, danger.Token);
-        try
-        {
-            await process.WaitForExitAsync(end.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            process.Kill(entireProcessTree: true);
-            await process.WaitForExitAsync();
-        }
-    }
 }

@@ -106,6 +106,12 @@ internal static unsafe partial class Libc
     [LibraryImport(Library, EntryPoint = "kill")]
     public static partial int Signal(int process, int signal);
 
+    [LibraryImport(Library, EntryPoint = "prctl", SetLastError = true)]
+    public static partial int ProcessControl(int option, nuint second, nuint third, nuint fourth, nuint fifth);
+
+    [LibraryImport(Library, EntryPoint = "waitid")]
+    public static partial int WaitForChild(int idType, int id, Span<int> info, int options);
+
     [LibraryImport(Library, EntryPoint = "signal")]
     public static partial nint SetHandler(int signal, nint handler);
 

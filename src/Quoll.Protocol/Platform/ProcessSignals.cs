@@ -6,7 +6,8 @@ namespace Quoll.Protocol.Platform;
 /// <summary>Signals that Linux and macOS have, and Windows lacks.</summary>
 internal static class ProcessSignals
 {
-    private const int Terminate = 15;
+    public const int Kill = 9;
+    public const int Terminate = 15;
     private const PosixSignal FileTooLarge = (PosixSignal)25;
 
     /// <summary>Sends SIGTERM. False if the process did not get it.</summary>

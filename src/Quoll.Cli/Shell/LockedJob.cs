@@ -1,0 +1,125 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Globalization;
+using Quoll.Protocol.Platform;
+using Quoll.Recipes;
+
+namespace Quoll.Cli.Shell;
+
+/// <summary>The program of <c>lock</c> or <c>elect</c>, with the processes that it starts.</summary>
+internal sealed class LockedJob : IDisposable
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Ctrl+C reaches the program and this process, but the program's exit may be noticed first.</summary>
+    private static readonly TimeSpan SignalDelay = TimeSpan.FromMilliseconds(200);
+
+    private readonly LockHandle _held;
+    private readonly Process _program;
+
+    /// <summary>Null if the system cannot list them. Then only the program's own end is awaited.</summary>
+    private readonly JobProcesses? _processes;
+
+    private LockedJob(LockHandle held, ProcessStartInfo start)
+    {
+        _held = held;
+        _processes = OperatingSystem.IsLinux() && ProcessEntry.CanList ? new JobProcesses(start) : null;
+        _program = _processes?.Program ?? Process.Start(start)!;
+    }
+
+    private bool HasProcesses => !_program.HasExited || _processes?.List().Count > 0;
+
+    /// <returns>The program's exit code; null if the lock was lost, and the job was stopped.</returns>
+    /// <exception cref="ShellException">Some processes of the job could not be stopped.</exception>
+    public static async Task<int?> RunAsync(LockHandle held, string[] command, CancellationToken stop)
+    {
+        var start = new ProcessStartInfo(command[0], command[1..]);
+        start.Environment["QUOLL_FENCING_TOKEN"] = held.FencingToken.ToString(CultureInfo.InvariantCulture);
+        start.Environment["QUOLL_PATH"] = held.Path;
+        try
+        {
+            using var job = new LockedJob(held, start);
+            if (await job.EndsByItselfAsync(stop))
+                return job._program.ExitCode;
+            await job.StopAsync();
+            return stop.IsCancellationRequested ? job._program.ExitCode : null;
+        }
+        catch (Win32Exception e)
+        {
+            throw new UsageException($"{command[0]}: {e.Message}");
+        }
+    }
+
+    public void Dispose()
+    {
+        _processes?.Dispose();
+        _program.Dispose();
+    }
+
+    private static async Task<bool> CompletesAsync(Task wait)
+    {
+        await wait.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (wait.IsCanceled)
+            return false;
+        await wait;
+        return true;
+    }
+
+    private async Task<bool> EndsByItselfAsync(CancellationToken stop)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(_held.Lost, stop);
+        return await CompletesAsync(_program.WaitForExitAsync(end.Token))
+            && (!HasProcesses || await CompletesAsync(Task.Delay(SignalDelay, stop)));
+    }
+
+    // The program gets SIGTERM first, so that it can stop its children in its own order. Windows has no such signal.
+    private async Task StopAsync()
+    {
+        using var timeout = new CancellationTokenSource(OperatingSystem.IsWindows() ? TimeSpan.Zero : Timeout);
+
+        // A lock counts as lost one margin before another client can have it.
+        using var danger = new CancellationTokenSource();
+        await using var whenLost = _held.Lost.Register(() => danger.CancelAfter(_held.Session.Margin / 2));
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, danger.Token);
+
+        ProcessSignals.TryAskToEnd(_program);
+        if (await CompletesAsync(_program.WaitForExitAsync(deadline.Token)))
+        {
+            _processes?.Signal(ProcessSignals.Terminate);
+            if (await CompletesAsync(UntilGoneAsync(null, deadline.Token)))
+                return;
+        }
+
+        await KillAsync();
+    }
+
+    private async Task KillAsync()
+    {
+        if (_processes is null)
+        {
+            _program.Kill(entireProcessTree: true);
+            await _program.WaitForExitAsync();
+            return;
+        }
+
+        // The signal is repeated, because a process may start another one before it dies.
+        using var timeout = new CancellationTokenSource(Timeout);
+        if (await CompletesAsync(UntilGoneAsync(ProcessSignals.Kill, timeout.Token)) || !HasProcesses)
+            return;
+        var survivors = _processes.List().Select(process => $"{process.Id} ({process.Name})");
+        throw new ShellException(
+            $"Cannot stop these processes of the job: {string.Join(", ", survivors)}. They may belong to another "
+            + $"user, as under sudo. Stop them now, because another client can take {_held.Path} while they run.");
+    }
+
+    private async Task UntilGoneAsync(int? signal, CancellationToken deadline)
+    {
+        while (HasProcesses)
+        {
+            if (signal is { } number)
+                _processes?.Signal(number);
+            await Task.Delay(PollInterval, deadline);
+        }
+    }
+}
