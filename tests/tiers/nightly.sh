@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # The nightly tier: the tiers systems, apache39, platforms and bench, the manual's builds, an upgrade from the
-# last release, the protocol's models, ClickHouse, and all mutants. The searches have no natural end, so they get a
-# budget of time: new seeds of the simulator, the fuzzers, the tier faults, and the memory search.
+# last release, the order of replies with delayed sends, the protocol's models, ClickHouse, and all mutants. The
+# searches have no natural end, so they get a budget of time: new seeds of the simulator, the fuzzers, the tier faults,
+# and the memory search.
 read_budget 60 "$@"
 shift $#
 
@@ -112,6 +113,17 @@ run_upgrade() {
   fi
 }
 
+# Some races between the server's threads show only if a send returns late.
+test_delayed_sends() {
+  build_interop && QUOLL_SEND_DELAY=1500 QUOLL_READ_MINUTES=1 \
+    test_project Quoll.Interop --filter-class '*.ParallelReadTests' '*.LaggingReaderOrderTests'
+}
+
+run_delayed_sends() {
+  [ -n "$(why_no_installation)" ] || install strace
+  run_part delayed-sends test_delayed_sends
+}
+
 run_models() {
   [ -n "$(why_no_installation)" ] || install spin "${compilers[@]}"
   if command -v spin > /dev/null && command -v gcc > /dev/null; then
@@ -166,6 +178,7 @@ start_mutants
 . tests/tiers/platforms.sh
 run_part manual test_manual
 run_upgrade
+run_delayed_sends
 run_models
 run_clickhouse_undo
 . tests/tiers/bench.sh

@@ -23,6 +23,7 @@ internal sealed class Learner
     private MemberFeatures? _features;
     private UnreachedVoters? _unreached;
     private Instant _activeSince;
+    private Instant? _sessionsReportedAt;   // null under a Quoll master
     private bool? _reportedFreeSpace;   // null if the master cannot read such a report
 
     public Learner(Ensemble ensemble, ILearnerHost host, ILeaderReplies replies, MasterPort master, Instant now)
@@ -268,8 +269,26 @@ internal sealed class Learner
             _ensemble.Peers.Send(Link, PacketType.DiskSpace, default, data);
         }
 
+        ReportSessionsIfOverdue();
         if (Lease is { } lease && _leaseLink?.WhyLeave(_now, lease) is { } why)
             End(_leaseLink.Link.Closed ? EndCause.Disconnected : EndCause.Silence, why);
+    }
+
+    // Apache's master pings twice in a tick, but its pings wait behind the transactions that this server has not read
+    // yet. It accepts a report at any time. A Quoll master must get none unasked: it counts answers to confirm syncs.
+    private void ReportSessionsIfOverdue()
+    {
+        if (_sessionsReportedAt is not { } last || _now - last < _ensemble.TickTime * 3L / 4)
+            return;
+        if (TakeTouched() is { IsEmpty: false } sessions)
+            _ensemble.Peers.Send(Link, PacketType.Ping, Proposals.Committed, sessions);
+    }
+
+    private ReadOnlySpan<byte> TakeTouched()
+    {
+        if (_sessionsReportedAt is not null)
+            _sessionsReportedAt = _now;
+        return _replies.TakeTouched();
     }
 
     private void Rest(EndCause cause, string why, int milliseconds) =>
@@ -308,6 +327,7 @@ internal sealed class Learner
         }
 
         var info = LeaderInfo.Read(data);
+        _sessionsReportedAt = data.EndsWith(Ensemble.QuollMark) ? null : _now;
         _features = info is { HasExtensions: true } ? _ensemble.Features : null;
         History = new HistoryCheck(_ensemble, _master, Epoch, info);
         if (Refuses(History.BeforePromise(_now)))
@@ -467,7 +487,7 @@ internal sealed class Learner
         _leaseLink?.RestartTimeout(_now);
         if (IsBehindOnDisk)
             OnReceived();   // the master decides how long it waits for this disk
-        var answer = _pings!.Answer(packet.Data.Span, _replies.TakeTouched(), _now);
+        var answer = _pings!.Answer(packet.Data.Span, TakeTouched(), _now);
         _ensemble.Peers.Send(link, PacketType.Ping, new Zxid(packet.Zxid), answer);
     }
 

@@ -307,7 +307,8 @@ internal abstract class LearnerMaster(Ensemble ensemble, ILearnerRequests reques
         {
             Refuse(slowest,
                 $"its network or disk cannot keep up: {slowest.Backlog.Bytes >> 20} MB of committed transactions are "
-                + "queued in memory. That server will reconnect and catch up from this server's disk");
+                + "queued in memory. Sending very many watch events can also delay a server. "
+                + "That server will reconnect and catch up from this server's disk");
         }
     }
 

@@ -10,6 +10,7 @@ internal sealed class TlsStream(TransportStream transport) : SslStream(transport
     public const int MaxRecord = 16 * 1024;
 
     private FrameBoundaries? _frames;
+    private bool _hasUnfinishedWrite;
 
     public TransportStream Transport => transport;
 
@@ -46,6 +47,10 @@ internal sealed class TlsStream(TransportStream transport) : SslStream(transport
     // All records of one write leave in one flush.
     private async ValueTask WriteFramesAsync(FrameBoundaries frames, ReadOnlyMemory<byte> bytes, CancellationToken stop)
     {
+        // A pipe that is closed writes the bytes of a failed flush again, and their frames are counted already.
+        if (_hasUnfinishedWrite)
+            throw new IOException("an earlier write on this connection has failed");
+        _hasUnfinishedWrite = true;
         while (!bytes.IsEmpty)
         {
             var length = frames.Advance(bytes.Span[..Math.Min(bytes.Length, MaxRecord)]);
@@ -53,5 +58,7 @@ internal sealed class TlsStream(TransportStream transport) : SslStream(transport
             await base.WriteAsync(bytes[..length], stop);
             bytes = bytes[length..];
         }
+
+        _hasUnfinishedWrite = false;
     }
 }

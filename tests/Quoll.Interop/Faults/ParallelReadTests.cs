@@ -1,4 +1,3 @@
-using System.Globalization;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Faults;
@@ -10,14 +9,10 @@ public sealed class ParallelReadTests
     private const int Clients = 8;
     private const long Answers = 150_000;
 
-    // For a change of the server's threads: run it for minutes.
-    private static readonly TimeSpan Time = TimeSpan.FromMinutes(double.Parse(
-        Environment.GetEnvironmentVariable("QUOLL_READ_MINUTES") ?? "0", CultureInfo.InvariantCulture));
-
     [Theory, EachTransport]
     public async Task Every_client_sees_its_own_changes_in_order_and_no_new_data_before_its_event(Transport transport)
     {
-        await using var server = await transport.StartAsync("nio.numSelectorThreads=4", "forceSync=no");
+        await using var server = await OrderRun.StartAsync(transport);
         using (var first = await RawClient.OpenAsync(server.Port))
         {
             await first.CreateAsync("/order", []);
@@ -25,7 +20,7 @@ public sealed class ParallelReadTests
                 await first.CreateAsync(OrderWitness.PathOf(znode), BitConverter.GetBytes(0L));
         }
 
-        var ends = DateTime.UtcNow + Time;
+        var ends = DateTime.UtcNow + OrderRun.Time;
         var witnesses = Enumerable.Range(0, Clients).Select(own => new OrderWitness(server.Port, own, Clients)).ToList();
         await Task.WhenAll(witnesses.Select(witness => Task.Run(() => witness.RunAsync(
             () => DateTime.UtcNow >= ends && witnesses.Sum(each => each.Answers) >= Answers))));
