@@ -1,5 +1,6 @@
 import { render } from 'preact';
 import { App } from './app';
+import { showDirectionControls } from './direction';
 import { giveAnswer } from './useAnswer';
 import './style/base.css';
 import './style/frame.css';
@@ -16,5 +17,6 @@ import './style/screens.css';
 const { overview } = document.body.dataset;
 if (overview) giveAnswer('overview', JSON.parse(overview));
 
+showDirectionControls();
 document.body.replaceChildren();
 render(<App />, document.body);

@@ -1,8 +1,11 @@
 import type { Change, Settings } from './answers';
 import { parentOf } from './route';
 
-/** Clients choose the names of znodes, so a name must not become a command in the operator's shell. */
-const quoted = (word: string) => (/^[\w/.:-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`);
+/**
+ * Clients choose the names of znodes, so a name must not become a command in the operator's shell. Backslashes stand
+ * outside the quotes, because fish reads them as escapes even inside.
+ */
+export const quoted = (word: string) => (/^[\w/.:-]+$/.test(word) ? word : `'${word.replace(/['\\]/g, "'\\$&'")}'`);
 
 function commandOf({ dataDir, logDir, server }: Settings, before: string[], after: string[] = []) {
   const logs = logDir.path === dataDir.path ? [] : ['--data-log', logDir.path];
