@@ -1,5 +1,6 @@
 using Quoll.Core.Quorum;
 using Quoll.Protocol;
+using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;
 
 namespace Quoll.Cli.Members;
@@ -37,13 +38,17 @@ internal static class EnsembleCheck
 
     /// <summary>Returns a fault that leaves no healthy quorum during a restart; null if there is none.</summary>
     public static string? FaultOfOthers(
-        EnsembleConfig list, IReadOnlyDictionary<long, AskedServer> members, string restarting)
+        EnsembleConfig list, IReadOnlyDictionary<long, AskedServer> members, VoterLinks links, string restarting)
     {
-        var others = members.Keys.Intersect(list.Voters).Where(id => members[id].Server != restarting).ToList();
-        var faulty = others.FindAll(id => ServerFault.Of(members[id].Health) is not null);
-        return faulty is [var first, ..] && !list.Verifier.IsQuorum([.. others.Except(faulty)])
-            ? $"{members[first].Server} {ServerFault.Of(members[first].Health)!.Summary}"
-            : null;
+        var id = members.Keys.FirstOrDefault(member => members[member].Server == restarting, -1);
+        var others = members.Keys.Intersect(list.Voters).Where(voter => voter != id).ToList();
+        var faulty = others.FindAll(voter => members[voter].Fault is not null);
+        var healthy = others.Except(faulty).ToList();
+        if (new VoterTally(list, healthy, links).CanStop(id))
+            return null;
+        return faulty is [var first, ..]
+            ? $"{members[first].Server} {members[first].Fault!.Summary}"
+            : links.BrokenAmong(healthy).FirstOrDefault()?.ToString();
     }
 
     private static string? IfAhead(AskedServer server, AskedServer leader) =>

@@ -28,14 +28,14 @@ internal sealed class MachineExchange(Invocation invocation, ZooKeeperClient cli
     {
         var before = await _changes.ReadAsync();
         var number = MemberExchange.NumberOf(line);
-        if (!before.Members.TryGetValue(number, out var old))
+        if (!before.Members.ContainsKey(number))
         {
             throw new UsageException(
                 $"-add {line}: without reconfigEnabled=true, a new server must keep the id of the old one.");
         }
 
         var member = MemberExchange.MemberOf(line);
-        var after = new EnsembleConfig([.. before.Members.Values.Where(other => other != old), member]);
+        var after = before.WithEntry(member);
         var found = await guide.States.AskAsync(before, after);
         var others = after.Members.Keys.Except([number]).Select(id => MemberStates.AddressOf(id, found.New)).ToList();
 
@@ -58,7 +58,7 @@ internal sealed class MachineExchange(Invocation invocation, ZooKeeperClient cli
         guide.Say($"""
             Stop server {number} at {old}: two servers must never have the same id.
             Then start the new one, with an empty data directory, myid set to {number}, and these lines in zoo.cfg:
-            {string.Join('\n', after.Members.Values.OrderBy(member => member.Id).Select(member => $"  server.{member.Id}={member}"))}
+            {string.Join('\n', MemberPlan.LinesOf(after).Select(line => $"  {line}"))}
             """);
         foreach (var (id, other) in after.Members.Where(each => each.Key != number))
         {

@@ -73,6 +73,9 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
         return new MemberPlan(before, after, silent.Where(_ => !found.IsBlind).ToHashSet())
         {
             Replaced = [.. now.Keys.Where(id => !now[id].Answers && then.GetValueOrDefault(id) is { Answers: true })],
+            Unhealthy = answers.Where(each => each.Value.Fault is not null && !found.IsBlind)
+                .ToDictionary(each => each.Key, each => each.Value.Fault!),
+            Links = found.Links,
             TakenPorts = [.. taken.SelectMany(ports => ports)],
         };
     }
@@ -137,7 +140,8 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
     private async Task<Znode> SendIfSafeAsync(Reconfiguration change, MemberPlan plan) =>
         (await PlanAsync(change) ?? plan).Obstacle is { } obstacle
             ? throw new ShellException(
-                $"Nothing was changed: {obstacle}.\nStart the missing servers first, or use quoll reconfig --force.")
+                $"Nothing was changed: {obstacle}.\n"
+                + "Start or repair those servers first, or use quoll reconfig --force.")
             : await SendAsync(change);
 
     private async Task<Znode> SendAsync(Reconfiguration change)

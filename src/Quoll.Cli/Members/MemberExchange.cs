@@ -74,7 +74,7 @@ internal sealed class MemberExchange(Invocation invocation, ZooKeeperClient clie
     // A server that still ran would take the new line for its own.
     private async Task AwaitSuccessorAsync(EnsembleConfig list, long number, string line)
     {
-        var after = new EnsembleConfig([.. list.Members.Values.Where(other => other.Id != number), MemberOf(line)]);
+        var after = list.WithEntry(MemberOf(line));
         var found = await guide.States.AskAsync(list, after);
         var (old, address) = (MemberStates.AddressOf(number, found.Old), MemberStates.AddressOf(number, found.New));
         if (await ProblemAsync() is null)

@@ -1,4 +1,6 @@
 using Quoll.Core.Quorum;
+using Quoll.Tools.Findings;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Cli.Members;
 
@@ -10,7 +12,7 @@ namespace Quoll.Cli.Members;
 /// <param name="silent">The servers that are known not to serve.</param>
 internal sealed class MemberPlan(EnsembleConfig before, EnsembleConfig after, IReadOnlySet<long> silent)
 {
-    private const int NoQuorum = -1;
+    private const int NoQuorum = VoterTally.NoQuorum;
 
     public EnsembleConfig Before => before;
 
@@ -21,6 +23,11 @@ internal sealed class MemberPlan(EnsembleConfig before, EnsembleConfig after, IR
 
     /// <summary>The new addresses of running servers at which other programs listen.</summary>
     public IReadOnlyList<(long Server, string Address)> TakenPorts { get; init; } = [];
+
+    /// <summary>The servers that serve, but on which no quorum can rely, such as those with a full disk.</summary>
+    public IReadOnlyDictionary<long, ServerFault> Unhealthy { get; init; } = new Dictionary<long, ServerFault>();
+
+    public VoterLinks Links { get; init; } = VoterLinks.Unknown;
 
     /// <summary>The servers that get a vote.</summary>
     public IReadOnlyList<Member> NewVoters =>
@@ -121,18 +128,24 @@ internal sealed class MemberPlan(EnsembleConfig before, EnsembleConfig after, IR
     {
         if (voters.Intersect(silent).ToArray() is { Length: > 0 } away)
             yield return Silent(away);
+        foreach (var server in voters.Except(silent).Where(Unhealthy.ContainsKey).Order())
+            yield return $"server {server} {Unhealthy[server].Summary}";
+        foreach (var link in Links.BrokenAmong(voters.Except(silent)))
+            yield return link.ToString();
         foreach (var (server, address) in TakenPorts)
             yield return $"server {server} cannot open {address}: the port is taken";
     }
 
-    // The number of serving voters that may fail, whichever they are. With groups, it is 1 at most: only one failure is tried.
-    private static int MayFail(EnsembleConfig list, IEnumerable<long> away)
+    // Disks and links count only if there is a healthy quorum to lose. If all disks are full, moving to other machines
+    // must remain possible.
+    private int MayFail(EnsembleConfig list, IEnumerable<long> away)
     {
-        long[] serving = [.. list.Voters.Except(away)];
-        if (!list.Verifier.IsQuorum(serving))
-            return NoQuorum;
-        if (list.IsPlain)
-            return serving.Length - (list.Voters.Count / 2) - 1;
-        return serving.All(one => list.Verifier.IsQuorum(serving.Where(other => other != one).ToArray())) ? 1 : 0;
+        var tally = Healthy(before, silent).CanServe
+            ? Healthy(list, away)
+            : new VoterTally(list, list.Voters.Except(away), VoterLinks.Unknown);
+        return tally.CanServe ? tally.MayFail : NoQuorum;
     }
+
+    private VoterTally Healthy(EnsembleConfig list, IEnumerable<long> away) =>
+        new(list, list.Voters.Except(away).Except(Unhealthy.Keys), Links);
 }

@@ -1,5 +1,6 @@
 using Quoll.Core.Quorum;
 using Quoll.Protocol;
+using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 
@@ -10,6 +11,9 @@ internal sealed record ChangedMembers(Dictionary<long, AskedServer> Old, Diction
 {
     /// <summary>This machine may have no route to the members, so their silence proves nothing.</summary>
     public bool IsBlind { get; init; }
+
+    /// <summary>The links between the old members.</summary>
+    public VoterLinks Links { get; init; } = VoterLinks.Unknown;
 
     /// <summary>Returns a problem if a server still runs whose id another one is to take; otherwise null.</summary>
     public string? IfOldRuns(long id) =>
@@ -51,6 +55,7 @@ internal sealed class MemberSearch(
         {
             IsBlind = old.All(each => !each.Value.Asked.Serves
                 || MayBeProxy(each.Value, before.Members[each.Key], before)),
+            Links = SurveyedServer.LinksOf(old.Values),
         };
 
         bool Stays(Member member) => before.Members.TryGetValue(member.Id, out var was) && Stated(member, after) switch
@@ -75,12 +80,24 @@ internal sealed class MemberSearch(
         var found = WithIdOf(member).FirstOrDefault(server => !ReferenceEquals(server, successor));
         var isSettled = found is { Asked.Answers: true }
             && (!MayBeProxy(found, member, list) || HostAddresses.IsWildcard(member.Addresses[0].Host));
-        if (isSettled || Stated(member, list) is not { } address)
+        if (isSettled)
             return found;
+        if (Stated(member, list) is not { } address)
+            return found is { Asked.Answers: true } ? await FindAtOwnHostAsync(member, list, found) : found;
         var stated = await questions.IdentifyAsync(await AskAsync(address));
         if ((stated.Answer.Id ?? member.Id) != member.Id)
             return found;
         return stated.Asked.Answers ? stated : found ?? stated;
+    }
+
+    // As in the survey, an entry without a client port is tried at the known one. Only the id can confirm that guess.
+    private async Task<SurveyedServer> FindAtOwnHostAsync(Member member, EnsembleConfig list, SurveyedServer proxy)
+    {
+        var addresses = new ClientAddresses(list, questions.UsesTls, ClientAddresses.PortOf(proxy.Answer.Name));
+        if (addresses.Of(member) is not { } guess)
+            return proxy;
+        var server = await questions.IdentifyAsync(await AskAsync(guess));
+        return server.Asked.Answers && server.Answer.Id == member.Id ? server : proxy;
     }
 
     // Unless each member is named, such an address may be a tunnel, or a load balancer that picks another server later.

@@ -31,6 +31,14 @@ internal sealed class MemberStates(Invocation invocation)
     public async Task<Dictionary<long, AskedServer>> AskAsync(EnsembleConfig list) =>
         MemberSearch.AnswersOf(await SearchAsync(list, search => search.FindAsync(list)));
 
+    /// <inheritdoc cref="EnsembleCheck.FaultOfOthers"/>
+    public async Task<string?> FaultOfOthersAsync(EnsembleConfig list, string restarting)
+    {
+        var found = await SearchAsync(list, search => search.FindAsync(list));
+        return EnsembleCheck.FaultOfOthers(
+            list, MemberSearch.AnswersOf(found), SurveyedServer.LinksOf(found.Values), restarting);
+    }
+
     /// <inheritdoc cref="MemberSearch.FindAsync(EnsembleConfig, EnsembleConfig)"/>
     public Task<ChangedMembers> AskAsync(EnsembleConfig before, EnsembleConfig after) =>
         SearchAsync(before, search => search.FindAsync(before, after));

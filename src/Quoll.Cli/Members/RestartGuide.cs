@@ -40,8 +40,7 @@ internal sealed class RestartGuide(Invocation invocation, TimeSpan timeout)
     /// <exception cref="ShellException">Another voter has a fault, so the restart could stop the ensemble.</exception>
     public async Task RequireOthersHealthyAsync(string restarting, EnsembleConfig list)
     {
-        var problem = await States.UntilAsync(
-            ForElections, async () => EnsembleCheck.FaultOfOthers(list, await States.AskAsync(list), restarting));
+        var problem = await States.UntilAsync(ForElections, () => States.FaultOfOthersAsync(list, restarting));
         if (problem is not null)
             throw Stop(problem);
     }

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Quoll.Cli.Shell;
 using Quoll.Core.Quorum;
+using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 
@@ -48,8 +49,7 @@ internal sealed record StopCheck(bool CanStop, IReadOnlyList<long> InSync, IRead
             .. others.Except(left).Select(voter => $"server {voter}: {ProblemOf(voter)}"),
             .. links.BrokenAmong(left).Select(link => link.ToString()),
         ];
-        var handsOver = id == links.Leader && links.CanTakeOver(config, left);
-        return new StopCheck(handsOver || links.CanServe(config, left), left, problems);
+        return new StopCheck(new VoterTally(config, left, links).CanStop(id), left, problems);
 
         string? ProblemOf(long voter) => members.GetValueOrDefault(voter) switch
         {

@@ -128,6 +128,10 @@ public sealed class EnsembleConfig
     /// <summary>The same list with another version.</summary>
     internal EnsembleConfig WithVersion(long version) => new(Members.Values, _groups, _weights, version);
 
+    /// <summary>The same list, groups and weights, with another entry for one of its servers.</summary>
+    internal EnsembleConfig WithEntry(Member member) =>
+        new([.. Members.Values.Where(other => other.Id != member.Id), member], _groups, _weights);
+
     /// <summary>True if a quorum is more than half of the participants, without groups or weights.</summary>
     internal bool IsPlain => _groups.Count == 0;
 

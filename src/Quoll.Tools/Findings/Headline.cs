@@ -1,4 +1,3 @@
-using System.Numerics;
 using System.Text.Json.Serialization;
 using Quoll.Core.Quorum;
 using Quoll.Tools.StatusClient;
@@ -13,7 +12,6 @@ internal sealed record Headline(
         "A server reports a quorum, but too few voters are reachable from here to confirm it.";
 
     private const string Partial = "Serving with a quorum. Not all members can be queried, so this view is partial.";
-    private const int MaxCounted = 12;
 
     /// <summary>Says in a sentence whether the ensemble works, and how many more voters may fail.</summary>
     /// <param name="servers">Each server once.</param>
@@ -48,9 +46,11 @@ internal sealed record Headline(
             return Ok("Serving with a quorum. The members are unknown, so this view may be partial.");
         if (servers.Any(IsUnknown) || VotersIn(servers, ensemble) is not { } voters)
             return Ok(Partial);
-        return CountSpare(ensemble, voters, links) switch
+
+        // A voter with a full disk counts here, because it still serves clients. Its fault is a separate warning.
+        return new VoterTally(ensemble, voters, links).MayFail switch
         {
-            < 0 => Fault(Unconfirmed),
+            VoterTally.NoQuorum => Fault(Unconfirmed),
             _ when servers.All(server => server.Role != ServerRole.Leader) =>
                 Warn("The leader is not reachable from here. Other servers still follow it."),
             0 => Warn("Serving. If one more voter fails, the quorum is lost."),
@@ -89,23 +89,5 @@ internal sealed record Headline(
         if (!ids.Contains(null))
             return [.. ids.OfType<long>()];
         return ensemble.IsPlain ? [.. ensemble.Voters.Take(ids.Count)] : null;
-    }
-
-    // The largest number of voters of which any may fail. -1 if these are no quorum.
-    private static int CountSpare(EnsembleConfig ensemble, long[] there, VoterLinks links)
-    {
-        if (!ensemble.Verifier.IsQuorum(there))
-            return -1;
-        if (there.Length > MaxCounted)
-            return Math.Max(there.Length - (ensemble.Voters.Count / 2) - 1 - links.Broken.Count, 0);
-        var fewest = there.Length;
-        for (var gone = 1u; gone < 1u << there.Length; gone++)
-        {
-            long[] left = [.. there.Where((_, place) => (gone & (1u << place)) == 0)];
-            if (!links.CanServe(ensemble, left))
-                fewest = Math.Min(fewest, BitOperations.PopCount(gone));
-        }
-
-        return fewest - 1;
     }
 }

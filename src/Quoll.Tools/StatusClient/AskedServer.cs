@@ -30,6 +30,9 @@ internal sealed record AskedServer(
     /// </summary>
     public bool IsReady => Serves && Health != ServerHealth.NoLease;
 
+    /// <summary>Why no quorum can rely on the server, although it has its role; null if it is healthy.</summary>
+    public ServerFault? Fault => ServerFault.Of(Health);
+
     /// <summary>The server belongs to an ensemble.</summary>
     public bool HasOthers => Role is ServerRole.Leader or ServerRole.Follower or ServerRole.Observer;
 

@@ -7,11 +7,13 @@ namespace Quoll.Interop.Disk;
 [Trait("server", "Quoll")]
 public sealed class FullVoterTests
 {
+    private static readonly string[] Reconfig = ["reconfigEnabled=true", "skipACL=yes"];
+
     [Fact]
-    public async Task A_voter_with_a_full_disk_does_not_allow_another_to_stop()
+    public async Task A_voter_with_a_full_disk_does_not_allow_another_to_stop_or_to_be_removed()
     {
         using var disk = Mount.Of("tmpfs", 16);
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3) with
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, Reconfig) with
         {
             Leader = 3,
             NamesClientPorts = true,
@@ -28,5 +30,10 @@ public sealed class FullVoterTests
         Assert.Equal((1, "server 1: it has a full disk"), (code, printed[^1]));
         Assert.Contains("Disk: full", await full.AskAsync("srvr"), StringComparison.Ordinal);
         await shell.DoAsync("status", "--can-stop", "1");
+
+        (code, printed) = await shell.RunAsync("reconfig", "-remove", "2");
+        Assert.Equal(1, code);
+        Assert.EndsWith("because server 1 has a full disk.", printed[0], StringComparison.Ordinal);
+        await shell.DoAsync("reconfig", "-remove", "1");
     }
 }

@@ -91,14 +91,42 @@ public sealed class MemberListTests : IAsyncDisposable
     });
 
     [Fact]
-    public Task The_guide_prefers_an_entry_to_what_may_be_a_load_balancer() => _servers.ExplainAsync(async () =>
+    public Task Reconfig_takes_groups_and_weights_from_a_file() => _servers.ExplainAsync(async () =>
     {
-        await StartAsync(MemberListForm.PortInLine);
+        string[] rules = ["group.1=1:2:3", "weight.1=0", "weight.2=1", "weight.3=1"];
+        await StartAsync(MemberListForm.PortInLine, "reconfigEnabled=true");
+        File.WriteAllLines(_files.File("next"), ["tickTime=1", .. Ids.Select(id => LineOf(id, id)), .. rules]);
 
-        using var guide = Start("127.0.0.1:2181", "replace", "-add", LineOf(1, place: 4));
+        var plan = await RunAsync(AddressesOf(2), "reconfig", "--file", _files.File("next"), "--dry-run");
+        var committed = await RunAsync(AddressesOf(2), "reconfig", "--file", _files.File("next"));
 
-        Assert.Matches($"^Stop server 1 at {AddressesOf(1)}:", await guide.ExpectAsync(IsRequestToStop));
+        Assert.Equal("then: servers 1, 2, 3 vote; no running voter may fail", plan[^1]);
+        Assert.Superset(rules.ToHashSet(), committed.ToHashSet());
     });
+
+    [Fact]
+    public Task The_lines_for_a_new_machine_have_the_groups_and_weights() => _servers.ExplainAsync(async () =>
+    {
+        await StartAsync(MemberListForm.PortInLine, "group.1=1:2:3", "weight.3=2");
+
+        using var guide = Start(AddressesOf(2), "replace", "-add", LineOf(1, place: 4));
+
+        await guide.ExpectAsync("  group.1=1:2:3");
+        await guide.ExpectAsync("  weight.3=2");
+    });
+
+    [Theory]
+    [InlineData(MemberListForm.PortInLine)]
+    [InlineData(MemberListForm.ClientPort)]
+    public Task The_guide_prefers_an_entry_to_what_may_be_a_load_balancer(MemberListForm form) =>
+        _servers.ExplainAsync(async () =>
+        {
+            await StartAsync(form);
+
+            using var guide = Start("127.0.0.1:2181", "replace", "-add", LineOf(1, place: 4));
+
+            Assert.Matches($"^Stop server 1 at {AddressesOf(1)}:", await guide.ExpectAsync(IsRequestToStop));
+        });
 
     private static bool IsRequestToStop(string line) => line.StartsWith("Stop server", StringComparison.Ordinal);
 

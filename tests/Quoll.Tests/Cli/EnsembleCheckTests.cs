@@ -1,5 +1,6 @@
 using Quoll.Cli.Members;
 using Quoll.Core.Quorum;
+using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 
@@ -97,7 +98,7 @@ public sealed class EnsembleCheckTests
         var lines = members.Select(each =>
             $"server.{each.Key}=zk{each.Key}:2888:3888{(each.Value.Role == ServerRole.Observer ? ":observer" : "")}");
         var list = EnsembleConfig.Parse(string.Join('\n', lines.Concat(weights)))!;
-        return EnsembleCheck.FaultOfOthers(list, members, restarting);
+        return EnsembleCheck.FaultOfOthers(list, members, VoterLinks.Unknown, restarting);
     }
 
     private static AskedServer Server(string name, string mode, long zxid) => AskedServer.Parse(

@@ -30,6 +30,50 @@ public sealed class StopCheckTests
         Assert.Contains(headline, StateOf(servers).Headline.Text, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(3, "")]
+    [InlineData(3, "1-full")]
+    [InlineData(3, "1-2")]
+    [InlineData(5, "1-full 2-full")]
+    [InlineData(5, "1-3 1-4 2-3 2-4")]
+    [InlineData(5, "1-full 2-3 2-4")]
+    public void Replace_restarts_exactly_the_servers_that_can_stop(int voters, string faults)
+    {
+        var servers = Survey(voters, faults);
+        var members = servers.ToDictionary(server => server.Answer.Id!.Value, server => server.Asked);
+        var links = SurveyedServer.LinksOf(servers);
+
+        Assert.All(members.Keys, id => Assert.Equal(
+            Check(id, servers).CanStop,
+            EnsembleCheck.FaultOfOthers(servers[0].Ensemble!, members, links, $"zk{id}") is null));
+    }
+
+    [Theory]
+    [InlineData("", "1 2 3")]
+    [InlineData("1-full", "1")]
+    [InlineData("1-2", "1 2")]
+    [InlineData("1-full 2-full", "1 2 3")]
+    [InlineData("1-full 2-full 3-full", "1 2 3")]
+    public void Reconfig_refuses_only_to_lose_a_healthy_quorum(string faults, string removable)
+    {
+        var servers = Survey(3, faults);
+        var before = servers[0].Ensemble!;
+
+        Assert.Equal(removable, string.Join(' ', before.Voters.Where(id => Removal(id).Obstacle is null)));
+
+        MemberPlan Removal(long id) =>
+            new(before, new EnsembleConfig(before.Members.Values.Where(other => other.Id != id)), new HashSet<long>())
+            {
+                Links = SurveyedServer.LinksOf(servers),
+                Unhealthy = servers.Where(server => server.Asked.Fault is not null)
+                    .ToDictionary(server => server.Answer.Id!.Value, server => server.Asked.Fault!),
+            };
+    }
+
+    [Fact]
+    public void With_all_disks_full_the_status_does_not_deny_the_quorum() =>
+        Assert.Equal(Weight.Warning, StateOf(Survey(3, "1-full 2-full 3-full")).Headline.Weight);
+
     [Fact]
     public void A_broken_link_is_named_and_is_only_a_warning()
     {
