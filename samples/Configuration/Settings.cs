@@ -9,10 +9,7 @@ internal static class Settings
     {
         var (path, value) = ($"/config/shop/{run.Arguments[0]}", Encoding.UTF8.GetBytes(run.Arguments[1]));
         await using var client = await run.ConnectAsync();
-        await client.TryCreateAsync("/config", cancellationToken: run.Stop);
-        await client.TryCreateAsync("/config/shop", cancellationToken: run.Stop);
-        if (await client.TryCreateAsync(path, value, cancellationToken: run.Stop) is null)
-            await client.SetAsync(path, value, cancellationToken: run.Stop);
+        await client.PutAsync(path, value, cancellationToken: run.Stop);
         Console.WriteLine($"{path} is {run.Arguments[1]}");
     }
 }

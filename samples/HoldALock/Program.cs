@@ -7,5 +7,4 @@ var theLock = new DistributedLock(client, "/locks/report");
 await using var held = await theLock.AcquireAsync();
 Console.WriteLine($"{held.Path} is ours, in session {held.Session}, with the token {held.FencingToken}.");
 
-await client.TryCreateAsync("/report");
-await held.Fenced.SetAsync("/report", "written under the lock"u8.ToArray());   // refused if the lock is lost
+await held.Fenced.PutAsync("/report", "written under the lock");   // refused if the lock is lost

@@ -9,8 +9,7 @@ internal static class Operator
     {
         var (path, name) = ($"/{run.Arguments[0]}/override", Encoding.UTF8.GetBytes(run.Arguments[1]));
         await using var client = await run.ConnectAsync();
-        if (await client.TryCreateAsync(path, name, cancellationToken: run.Stop) is null)
-            await client.SetAsync(path, name, cancellationToken: run.Stop);
+        await client.PutAsync(path, name, cancellationToken: run.Stop);
         Console.WriteLine($"the operator has named {run.Arguments[1]}");
     }
 

@@ -10,10 +10,9 @@ using var metrics = Sdk.CreateMeterProviderBuilder().AddZooKeeperInstrumentation
 
 await using var client = await ZooKeeperClient.ConnectAsync(args is [var servers] ? servers : "127.0.0.1:2181");
 var retries = new ResiliencePipelineBuilder().AddZooKeeperRetry(isIdempotent: true).Build();
-await retries.ExecuteAsync(stop => client.TryCreateAsync("/status", cancellationToken: stop));
 
 while (Console.ReadLine() is { } line)
 {
-    await retries.ExecuteAsync(stop => client.SetAsync("/status", line, cancellationToken: stop));
+    await retries.ExecuteAsync(stop => client.PutAsync("/status", line, cancellationToken: stop));
     Console.WriteLine($"Stored '{line}' at {client.State.Server}");
 }

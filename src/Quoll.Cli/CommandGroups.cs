@@ -10,7 +10,7 @@ internal static class CommandGroups
 
     private static readonly (string Title, string Names)[] Groups =
     [
-        ("Everyday", "status top doctor locks shell serve ls cd get set create delete"),
+        ("Everyday", "status top doctor locks shell serve ls cd get put set create delete"),
         ("Read znodes", "tree find du stat diff changes addWatch sync getEphemerals getAllChildrenNumber"),
         ("Change znodes", "edit cp mv deleteall multi"),
         ("Access and quotas", "getAcl setAcl moveacl addauth whoami listquota setquota delquota"),

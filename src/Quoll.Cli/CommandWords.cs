@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using Quoll.Server.Config;
 
@@ -45,7 +46,10 @@ internal static class CommandWords
                 return $"{argument.Argument.Name} {word.Value}: expected {Expected(argument.Argument.ValueType, null)}.";
         }
 
-        return parsed.Errors.Count > 0 ? null : Unknown(parsed);
+        // The parser takes an unknown option for an argument, and would then blame the next word.
+        if (parsed is { Action: ParseErrorAction, UnmatchedTokens.Count: > 0 })
+            return Unknown(parsed, word => word is ['-', not (>= '0' and <= '9'), ..]);
+        return parsed.Errors.Count > 0 ? null : Unknown(parsed, word => word is ['-', '-', _, ..]);
     }
 
     /// <summary>Names the help of the command. After an unknown command, a known word is only an argument.</summary>
@@ -73,19 +77,23 @@ internal static class CommandWords
     }
 
     // A word that looks like an option, but is not one of the command's, is more likely a mistake than data.
-    private static string? Unknown(ParseResult parsed)
+    private static string? Unknown(ParseResult parsed, Func<string, bool> isOption)
     {
         var command = parsed.CommandResult.Command;
         var data = parsed.Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash).Where(token => token.Type == TokenType.Argument);
         var taken = parsed.CommandResult.Children.OfType<ArgumentResult>()
             .Where(result => result.Argument.Arity.MaximumNumberOfValues == 1).SelectMany(result => result.Tokens).ToList();
-        var unknown = data.FirstOrDefault(token => token.Value is ['-', '-', _, ..] && taken.Any(each => ReferenceEquals(each, token)));
+        var unknown = data.Where(token => isOption(token.Value)).FirstOrDefault(
+            token => taken.Any(each => ReferenceEquals(each, token)) || IsRefused(parsed, token));
         if (unknown is null)
             return null;
         var nearest = Nearest(unknown.Value, command.Options.Where(option => !option.Hidden));
         return $"{command.Name} has no option {unknown.Value}{(nearest is null ? "" : $"; use {nearest}")}. "
             + $"To pass {unknown.Value} as data, put -- before it.";
     }
+
+    private static bool IsRefused(ParseResult parsed, Token token) =>
+        parsed.Action is ParseErrorAction && parsed.UnmatchedTokens.Contains(token.Value);
 
     private static bool IsWithValue(string word) =>
         WithValue.Contains(word) || WithValue.Any(option => word.StartsWith($"{option}=", StringComparison.Ordinal));
@@ -100,7 +108,7 @@ internal static class CommandWords
             var names = option.Aliases.Append(option.Name).ToList();
             if (option.HelpName?.Split('|').Contains(word) == true)
                 return $"{option.Aliases.Append(option.Name).MinBy(name => name.Length)} {word}";
-            if (names.Exists(name => name.Length > 3 && ConfigKeys.Distance(name.TrimStart('-'), word) <= 2))
+            if (word.Length > 1 && names.Exists(name => name.Length > 3 && ConfigKeys.Distance(name.TrimStart('-'), word) <= 2))
                 return option.Name;
             if (option.Description?.Split([' ', ':', '.', ','])[0].Equals(word, StringComparison.OrdinalIgnoreCase) == true)
                 return option.Name;

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Quoll.Cli.Shell;
 
 namespace Quoll.Cli;
 
@@ -7,51 +8,72 @@ namespace Quoll.Cli;
 /// </summary>
 internal static class CompletionCommand
 {
-    // Each script calls this program with System.CommandLine's directive for completions.
+    // Clients choose the names of znodes, so no script may expand an answer. Zsh and fish quote the whole words that
+    // they get. Bash inserts an answer as it is, so it gets the escaped rest of the word, and $2 is the typed part.
     private const string Bash = """
         _quoll() {
-            local word=${COMP_LINE:0:COMP_POINT}
-            word=${word##* }
-            local IFS=$'\n'
-            COMPREPLY=($(compgen -W "$(quoll "[suggest:$COMP_POINT]" "$COMP_LINE" 2>/dev/null)" -- "$word"))
-            # To bash, a colon separates words.
-            [[ $word == *:* ]] && COMPREPLY=("${COMPREPLY[@]#"${word%:*}:"}")
-            [[ ${#COMPREPLY[@]} == 1 && ${COMPREPLY[0]} == /* ]] && compopt -o nospace
+            local rest
+            COMPREPLY=()
+            while IFS= read -r rest; do
+                COMPREPLY+=("$2$rest")
+            done < <(quoll completion bash --line "${COMP_LINE:0:COMP_POINT}" 2>/dev/null)
         }
-        complete -F _quoll quoll
+        complete -o nospace -F _quoll quoll
         """;
 
     private const string Zsh = """
         #compdef quoll
         _quoll() {
             local -a found
-            found=("${(@f)$(quoll "[suggest:$(( ${#LBUFFER} ))]" "$BUFFER" 2>/dev/null)}")
+            local word=$QIPREFIX$PREFIX
+            # Zsh writes some characters as $'...', which quoll does not read.
+            [[ -n $QIPREFIX ]] || word=${(qq)${(Q)PREFIX}}
+            found=(${(f)"$(quoll completion zsh --line "${(j: :)words[1,CURRENT-1]} $word" 2>/dev/null)"})
             if [[ $PREFIX == /* ]]; then
-                compadd -S '' -- $found
+                compadd -S '' -a found
             else
-                compadd -- $found
+                compadd -a found
             fi
         }
         compdef _quoll quoll
         """;
 
     private const string Fish = """
-        complete -c quoll -f -a '(quoll "[suggest:"(string length -- (commandline -cp))"]" (commandline -cp) 2>/dev/null)'
+        complete -c quoll -f -a '(quoll completion fish --line (commandline -cp | string collect) 2>/dev/null)'
         """;
 
-    public static Command Create()
+    public static Command Create(ShellContext context)
     {
         var shell = new Argument<string>("shell") { Description = "bash, zsh or fish.", HelpName = "bash|zsh|fish" };
         shell.AcceptOnlyFromAmong("bash", "zsh", "fish");
+        var line = new Option<string?>("--line") { Hidden = true };
         var command = new Command(
             "completion",
             "Print a script for shell completion of commands, options and paths.\n"
             + "source <(quoll completion bash)        in ~/.bashrc (or with zsh, in ~/.zshrc)\n"
             + "quoll completion fish | source         in ~/.config/fish/config.fish")
         {
-            shell,
+            shell, line,
         };
-        command.SetAction(parsed => Console.WriteLine(parsed.GetValue(shell) switch { "bash" => Bash, "zsh" => Zsh, _ => Fish }));
+        command.SetAction(parsed =>
+        {
+            var name = parsed.GetRequiredValue(shell);
+            var lines = parsed.GetValue(line) is { } typed
+                ? Complete(parsed.RootCommandResult.Command, context, name, typed)
+                : [name switch { "bash" => Bash, "zsh" => Zsh, _ => Fish }];
+            foreach (var each in lines)
+                context.Console.Line(each);
+            context.Console.Flush();
+        });
         return command;
+    }
+
+    private static IEnumerable<string> Complete(Command root, ShellContext context, string shell, string text)
+    {
+        var line = new TypedLine(text, isFish: shell == "fish");
+        var found = line.Words.Count > 1 ? Completions.Of(root, context, [.. line.Words.Skip(1)]) : [];
+        return shell == "bash"
+            ? found.Select(word => line.RestFor(word.Text, endsWord: !word.IsPath)).OfType<string>()
+            : found.Select(word => word.Text);
     }
 }

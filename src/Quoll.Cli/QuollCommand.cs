@@ -44,8 +44,9 @@ internal static class QuollCommand
     {
         var root = new RootCommand("Quoll: ZooKeeper, in C#. Every ZooKeeper client works with it.");
         root.Subcommands.Add(ServeCommand.Create());
-        var settings = new ShellSettings { ZkCli = zkCli };
-        var shell = new ShellContext(settings, ShellConsole.OfProcess());
+        var console = ShellConsole.OfProcess();
+        var settings = new ShellSettings { ZkCli = zkCli, Warn = console.Note };
+        var shell = new ShellContext(settings, console);
         var prompt = PromptCommand.Create(shell, signals);
         settings.AddTo(prompt);
         root.Subcommands.Add(prompt);
@@ -70,7 +71,7 @@ internal static class QuollCommand
         root.Subcommands.Add(RejoinCommand.Create(shell));
         root.Subcommands.Add(PurgeCommand.Create(shell));
         root.Subcommands.Add(ToolkitCommand.Create(shell));
-        root.Subcommands.Add(CompletionCommand.Create());
+        root.Subcommands.Add(CompletionCommand.Create(shell));
         ExampleHelp.AddTo(root);
         return root;
     }

@@ -27,7 +27,7 @@ internal static class UnknownCommand
         "rm" or "del" or "remove" or "rmdir" => "delete",
         "rmr" => "deleteall",
         "cat" or "read" or "show" => "get",
-        "put" or "write" or "update" => "set",
+        "write" or "update" => "set",
         "mkdir" or "touch" or "add" => "create",
         "ll" or "dir" or "list" or "ls2" => "ls",
         "watch" or "tail" => "addWatch",

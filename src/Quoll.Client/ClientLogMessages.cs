@@ -30,4 +30,12 @@ internal static partial class ClientLogMessages
     [LoggerMessage(7, LogLevel.Warning,
         "The client could not update its server list from the ensemble configuration: {Why}")]
     public static partial void ServersNotFollowed(this ILogger logger, string why);
+
+    [LoggerMessage(8, LogLevel.Warning, "{Warning}")]
+    public static partial void RootRepeated(this ILogger logger, string warning);
+
+    [LoggerMessage(9, LogLevel.Warning,
+        "The client has had no connection for {Seconds} s, and keeps trying. Check the connection string, and that the "
+        + "servers run. Last attempt: {Attempt}")]
+    public static partial void NoConnection(this ILogger logger, long seconds, string attempt);
 }

@@ -35,6 +35,16 @@ public static class ZnodeText
         return client.SetAsync(path, Encode(text), version, cancellationToken);
     }
 
+    /// <summary>Sets a znode's data to text. If the znode is missing, creates it, with its missing parents.</summary>
+    /// <inheritdoc cref="ZooKeeperClient.PutAsync" path="/exception"/>
+    public static ValueTask<Protocol.Records.Stat> PutAsync(
+        this ZooKeeperClient client, string path, string text, IReadOnlyList<AclEntry>? acl = null,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return client.PutAsync(path, Encode(text), acl, cancellationToken);
+    }
+
     /// <summary>Creates a znode with text as its data.</summary>
     public static Transaction Create(this Transaction transaction, string path, string text, CreateOptions options = default)
     {

@@ -119,6 +119,13 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
     internal ZooKeeperClient WithContainersBelow(IEnumerable<string> paths) =>
         new(_host, Root, _boundTo, new ContainerPaths(Root, paths));
 
+    /// <summary>Throws if this znode is a root that the connection string has by mistake, or is above it.</summary>
+    internal void RefuseRepeatedRoot(string path)
+    {
+        if (_host.RepeatedRoot is { } mistake && Paths.IsBelow(Paths.Join(Root, path), _host.Root))
+            throw new ArgumentException(mistake);
+    }
+
     /// <summary>The mode in which a recipe creates a znode above its own.</summary>
     internal CreateMode ModeOfAncestor(string path) =>
         _containers.Covers(Paths.Join(Root, path)) ? CreateMode.Container : CreateMode.Persistent;
@@ -214,6 +221,28 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
     public ValueTask<Stat> SetAsync(
         string path, ReadOnlyMemory<byte> data, int version = -1, CancellationToken cancellationToken = default) =>
         Send(new SetRequest(Root, Valid(path), data, version), cancellationToken).Certain;
+
+    /// <summary>Sets a znode's data. If the znode is missing, creates it as a persistent one, with its missing
+    /// parents.</summary>
+    /// <param name="path">The znode.</param>
+    /// <param name="data">Its data.</param>
+    /// <param name="acl">The ACL of a new znode; <see cref="ZooKeeperClientOptions.DefaultAcl"/> if null. New parents
+    /// always get that default, and an existing znode keeps its ACL.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <remarks>A put can take several requests, so later calls may overtake one that was not awaited.</remarks>
+    /// <exception cref="ConnectionLossException">A reply was lost. The put is not repeated.</exception>
+    /// <exception cref="NodeExistsException">Other clients created and deleted the znode ten times.</exception>
+    public ValueTask<Stat> PutAsync(
+        string path, ReadOnlyMemory<byte> data, IReadOnlyList<AclEntry>? acl = null,
+        CancellationToken cancellationToken = default)
+    {
+        var options = new CreateOptions { Acl = acl, CreatesParents = true };
+        options.Validate();
+        Paths.Validate(path);
+        return Put.RunAsync(
+            () => SetAsync(path, data, cancellationToken: cancellationToken),
+            async () => (await CreateAsync(path, data, options, cancellationToken).ConfigureAwait(false)).Stat);
+    }
 
     /// <summary>Deletes a znode if its version is <paramref name="version"/>; -1 stands for any version.</summary>
     /// <exception cref="NoNodeException">The znode does not exist.</exception>

@@ -65,7 +65,10 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
         }
         catch (ZooKeeperException e)
         {
-            throw Explain(e, e.Path ?? root, $" {batches.Done} of {found.Count} znodes were deleted.");
+            var done = $" {batches.Done} of {found.Count} znodes were deleted.";
+            throw e.Error == ErrorCode.NoNode
+                ? ApiException.Changed($"{batches.Failed} was deleted by another request meanwhile.{done}")
+                : Explain(e, e.Path ?? root, done);
         }
     }
 

@@ -1,6 +1,7 @@
 using Quoll.Cli.Shell;
 using Quoll.Client;
 using Quoll.Protocol;
+using Quoll.Server.Config;
 using Quoll.Tools.Backups;
 using Quoll.Tools.Subtrees;
 
@@ -53,10 +54,10 @@ internal sealed class SubtreeRestore(Invocation invocation, RestoredState earlie
 
     /// <summary>The command that restores this subtree from the state of a zxid.</summary>
     public string CommandFor(string source, string? logs, Zxid at) =>
-        $"quoll restore {Copying.Quote(source)}{(Sources.IsSnapshot(source) ? "" : $" --at {at}")}"
-        + $" --subtree {Copying.Quote(from)}"
-        + (into == from && RestoreCommand.ChrootOf(invocation) is null ? "" : $" --into {Copying.Quote(into)}")
-        + (logs is null ? "" : $" --data-log {Copying.Quote(logs)}")
+        $"quoll restore {ShellQuote.Quote(source)}{(Sources.IsSnapshot(source) ? "" : $" --at {at}")}"
+        + $" --subtree {ShellQuote.Quote(from)}"
+        + (into == from && RestoreCommand.ChrootOf(invocation) is null ? "" : $" --into {ShellQuote.Quote(into)}")
+        + (logs is null ? "" : $" --data-log {ShellQuote.Quote(logs)}")
         + (Overwrites ? " --overwrite" : "")
         + (Deletes ? " --delete" : "")
         + invocation.Shell.Settings.RepeatConnection(invocation.Parsed);

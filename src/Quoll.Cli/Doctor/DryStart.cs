@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Quoll.Core.Quorum;
 using Quoll.Protocol;
 using Quoll.Protocol.Platform;
 using Quoll.Server.Config;
@@ -53,6 +54,7 @@ internal sealed class DryStart(ServerConfig config, AskedServer? running) : ILog
             Passes(checks, () => checks.Run().ForEach(CheckPort)),
             Passes(checks, () => _findings.AddRange(DataChecksOf(checks).Run(depth, stop))),
         ];
+        _findings.AddRange(SharedAddresses());
         var condition = _occupant is null ? "" : $", once the running server has stopped ({_occupant})";
         _findings.Add(passed.Contains(false)
             ? Finding.Fault($"{Refusal} with {config.File}.", "")
@@ -68,6 +70,20 @@ internal sealed class DryStart(ServerConfig config, AskedServer? running) : ILog
     public void Log<TState>(
         LogLevel logLevel, EventId eventId, TState state, Exception? exception,
         Func<TState, Exception?, string> formatter) => _findings.Add(Finding.Warn(formatter(state, exception), ""));
+
+    // Such a file starts, but the two servers cannot both run.
+    private IEnumerable<Finding> SharedAddresses() =>
+        from member in config.Quorum.Ensemble?.Members.Values ?? []
+        from address in member.Addresses
+        where !HostAddresses.IsWildcard(address.Host)
+        from port in new[] { address.QuorumPort, address.ElectionPort }
+        where port > 0
+        group member.Id by $"{Member.InBrackets(address.Host.ToLowerInvariant())}:{port}" into users
+        let ids = users.Distinct().Order().ToList()
+        where ids.Count > 1
+        select Finding.Warn(
+            $"Servers {string.Join(" and ", ids)} have the same address, {users.Key}, so only one of them can run.",
+            "Correct the host or the ports in their server.N entries.");
 
     private DataChecks DataChecksOf(StartChecks checks) => new(config, checks, isInUse: _occupant is not null)
     {

@@ -1,6 +1,7 @@
 using Quoll.Cli.Shell;
 using Quoll.Client;
 using Quoll.Core.Access;
+using Quoll.Server.Config;
 using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;
 using Quoll.Tools.Subtrees;
@@ -89,7 +90,7 @@ internal static class InheritanceChecks
     private static async Task<Finding?> CheckPathAsync(
         ZooKeeperClient client, string path, bool isListed, CancellationToken stop)
     {
-        var quoted = Copying.Quote(path);
+        var quoted = ShellQuote.Quote(path);
 
         // All clients must still be able to read /zookeeper/config, and their quotas.
         var isPrivate = isListed && path is not ("/" or "/zookeeper" or "/zookeeper/quota");

@@ -1,5 +1,5 @@
 using static Quoll.Cli.Init.InitNames;
-using static Quoll.Cli.Shell.Copying;
+using static Quoll.Server.Config.ShellQuote;
 
 namespace Quoll.Cli.Init;
 

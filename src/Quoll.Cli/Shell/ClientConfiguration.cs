@@ -20,13 +20,21 @@ internal sealed record ClientConfiguration(Func<SslClientAuthenticationOptions>?
 
     /// <param name="path">The file; null or empty if there is none.</param>
     /// <param name="flags">The flags that <c>zkCli.sh</c> would pass to Java. The file overrides their properties.</param>
+    /// <param name="warn">Receives a warning for each unknown TLS key.</param>
     /// <exception cref="UsageException">The file can't be read, or has an invalid value.</exception>
-    public static ClientConfiguration Read(string? path, string? flags = null)
+    public static ClientConfiguration Read(string? path, string? flags = null, Action<string>? warn = null)
     {
         var settings = new Dictionary<string, Setting>(StringComparer.Ordinal);
         var properties = JavaProperties.In(flags ?? "").Where(flag => flag.IsOfZooKeeper);
         foreach (var setting in properties.Select(flag => JvmFlags.SettingOf(flag, new ShellText("", Flags))).Concat(ReadFile(path)))
             settings[setting.Key] = setting;
+        foreach (var unknown in settings.Values.Where(IsUnknownTlsKey))
+        {
+            var question = ConfigKeys.Nearest(unknown.Key) is { } near ? $"; did you mean {near}?" : ".";
+            warn?.Invoke(
+                $"{PlaceOf(unknown)}: {unknown.Key} is not a key of ZooKeeper or Quoll and has no effect{question}");
+        }
+
         var kerberosFile = settings.TryGetValue(SaslKeys.KerberosFile, out var named) ? SaslKeys.PathOf(named.Value) : null;
         return new ClientConfiguration(ReadTls(settings), new ClientLogin(settings).Read(), kerberosFile);
     }
@@ -36,6 +44,10 @@ internal sealed record ClientConfiguration(Func<SslClientAuthenticationOptions>?
     public static bool? FlagIn(Dictionary<string, Setting> settings, string key) => settings.TryGetValue(key, out var at)
         ? KeyKinds.ReadFlag(at.Value) ?? throw new UsageException($"{PlaceOf(at)}: {key}={at.Value}: expected true or false")
         : null;
+
+    // Other keys may be meant for an application that shares the file.
+    private static bool IsUnknownTlsKey(Setting setting) =>
+        setting.Key.StartsWith("ssl.", StringComparison.Ordinal) && ConfigKeys.Find(setting.Key) is null;
 
     private static string PlaceOf(Setting setting) => setting.Line is { } line ? $"{setting.File}:{line}" : $"{setting.File}";
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Quoll.Server.Config;
 using Quoll.Tools.Subtrees;
 
 namespace Quoll.Cli.Shell;
@@ -29,9 +30,9 @@ internal static class CopyCommands
             {
                 IgnoresSourceCounters = ignores,
                 Remedy = Copying.CompleteWith(
-                    $"(set -o pipefail; quoll export {Copying.Quote(source)} | "
+                    $"(set -o pipefail; quoll export {ShellQuote.Quote(source)} | "
                     + (invocation.Get(recursive) ? "" : "sed -n 1p | ")
-                    + $"quoll import {Copying.Quote(target)} --skip{(ignores ? " --counters children" : "")})"),
+                    + $"quoll import {ShellQuote.Quote(target)} --skip{(ignores ? " --counters children" : "")})"),
             });
             invocation.Show(() => $"{count} znodes were copied", () => count);
         }, from, to, recursive, counters);

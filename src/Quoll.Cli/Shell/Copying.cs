@@ -18,12 +18,6 @@ internal static class Copying
         + "source's counters, and 'children' continues after the highest copied child.",
         "source|children").AcceptOnlyFromAmong("source", Children);
 
-    /// <summary>Quotes a word of a suggested command, if a shell needs that.</summary>
-    public static string Quote(string word) =>
-        word.All(letter => char.IsLetterOrDigit(letter) || "/._-:".Contains(letter, StringComparison.Ordinal))
-            ? word
-            : $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
-
     /// <summary>The <see cref="RestoreRules.Remedy"/> that names a command.</summary>
     public static string CompleteWith(string command) =>
         "To write the remaining znodes, first correct the error above. If it is a permission error, log in as the "

@@ -4,8 +4,8 @@ namespace Quoll.Cli.Shell;
 
 /// <summary>Edits a line at a terminal, with arrows, history, Tab and the keys of readline.</summary>
 /// <param name="history">The earlier lines.</param>
-/// <param name="complete">Returns the completions for the beginning of a line, as whole last words.</param>
-internal sealed class LineEditor(LineHistory history, Func<string, IEnumerable<string>> complete)
+/// <param name="complete">Returns the completions of the last of these words.</param>
+internal sealed class LineEditor(LineHistory history, Func<IReadOnlyList<string>, List<CompletedWord>> complete)
 {
     private const int MaxShown = 60;
     private readonly StringBuilder _line = new();
@@ -68,7 +68,10 @@ internal sealed class LineEditor(LineHistory history, Func<string, IEnumerable<s
         var first = Math.Clamp(_cursor - (room / 2), 0, Math.Max(0, _line.Length - room));
         var shown = _line.ToString(first, Math.Min(room, _line.Length - first));
         var back = first + shown.Length - _cursor;
-        Console.Write($"\r\e[K{_label}{shown}{(back > 0 ? $"\e[{back}D" : "")}");
+
+        // One character replaces each control, so that the cursor stays in its place.
+        var text = string.Concat($"{_label}{shown}".Select(letter => ShellConsole.IsCommand(letter) ? '?' : letter));
+        Console.Write($"\r\e[K{text}{(back > 0 ? $"\e[{back}D" : "")}");
     }
 
     private void Take(ConsoleKeyInfo key)
@@ -192,23 +195,23 @@ internal sealed class LineEditor(LineHistory history, Func<string, IEnumerable<s
 
     private void Complete()
     {
-        var typed = _line.ToString(0, _cursor);
-        var start = typed.LastIndexOf(' ') + 1;
-        var word = typed[start..];
-        var found = complete(typed).Where(each => each.StartsWith(word, StringComparison.Ordinal)).Distinct()
-            .Order(StringComparer.Ordinal).ToList();
+        var (words, start) = LineWords.SplitTyped(_line.ToString(0, _cursor));
+        var found = complete(words).FindAll(each => LineWords.Quote(each.Text) is not null);
         if (found.Count == 0)
             return;
-        var common = found.Aggregate((one, two) => one[..one.Zip(two).TakeWhile(pair => pair.First == pair.Second).Count()]);
-        if (common.Length > word.Length)
+        var common = found.Select(each => each.Text)
+            .Aggregate((one, two) => one[..one.Zip(two).TakeWhile(pair => pair.First == pair.Second).Count()]);
+        if (found.Count == 1 || common.Length > words[^1].Length)
         {
-            _line.Remove(start, word.Length).Insert(start, common);
-            _cursor = start + common.Length;
+            var text = LineWords.Quote(common) + (found is [{ IsPath: false }] ? " " : "");
+            _line.Remove(start, _cursor - start).Insert(start, text);
+            _cursor = start + text.Length;
         }
-        else if (found.Count > 1)
+        else
         {
-            var shown = string.Join("  ", found.Take(MaxShown).Select(each => each.TrimEnd()));
-            Console.Write($"\n{shown}{(found.Count > MaxShown ? $"  … {found.Count} in all" : "")}\n");
+            var shown = string.Join("  ", found.Take(MaxShown).Select(each => LineWords.Quote(each.Text)));
+            var more = found.Count > MaxShown ? $"  … {found.Count} in all" : "";
+            Console.Write($"\n{ShellConsole.Escape(shown)}{more}\n");
         }
     }
 }

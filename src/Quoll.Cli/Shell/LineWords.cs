@@ -9,14 +9,42 @@ internal static class LineWords
     /// <exception cref="UsageException">A quote is not closed.</exception>
     public static IReadOnlyList<string> Split(string line)
     {
-        var words = new List<string>();
+        var words = Find(line);
+        return words is [.., { IsClosed: false } last]
+            ? throw new UsageException($"Missing closing quote ({line[last.Start]}).")
+            : [.. words.Select(word => word.Text)];
+    }
+
+    /// <summary>Splits a line up to the cursor. The last word is the one to complete, and may be empty.</summary>
+    /// <returns>The words, and the position of the last one.</returns>
+    public static (List<string> Words, int Start) SplitTyped(string line)
+    {
+        var found = Find(line);
+        var words = found.ConvertAll(word => word.Text);
+        if (found is not [.., var last] || (last.IsClosed && IsSeparator(line[^1])))
+            return ([.. words, ""], line.Length);
+
+        // The user has continued a path behind its closing quote, as in '/a b'/c.
+        if (!last.IsClosed && last.Text.LastIndexOf(line[last.Start]) is >= 0 and var quote)
+            words[^1] = last.Text.Remove(quote, 1);
+        return (words, last.Start);
+    }
+
+    /// <summary>Returns the text that <see cref="Split"/> reads as this word; null if there is none.</summary>
+    public static string? Quote(string word) =>
+        new[] { word, $"'{word}'", $"\"{word}\"" }
+            .FirstOrDefault(text => Find(text) is [{ IsClosed: true } only] && only.Text == word);
+
+    private static List<(string Text, int Start, bool IsClosed)> Find(string line)
+    {
+        var words = new List<(string, int, bool)>();
         for (var at = 0; at < line.Length; at++)
         {
             if (IsSeparator(line[at]))
                 continue;
             var isQuoted = line[at] is '\'' or '"';
             var end = isQuoted ? EndOfQuote(line, at) : EndOfWord(line, at);
-            words.Add(isQuoted ? line[(at + 1)..end] : line[at..end]);
+            words.Add(isQuoted ? (line[(at + 1)..end], at, end < line.Length) : (line[at..end], at, true));
             at = end;
         }
 
@@ -43,6 +71,6 @@ internal static class LineWords
                 return end;
         }
 
-        throw new UsageException($"Missing closing quote ({line[start]}).");
+        return line.Length;
     }
 }

@@ -14,7 +14,7 @@ internal static class PathCompletion
     /// <summary>At the prompt, it only uses an existing connection; for a single command, it connects.</summary>
     public static IEnumerable<CompletionItem> Of(ShellContext shell, CompletionContext context)
     {
-        var word = context.WordToComplete;
+        var word = shell.WordToComplete ?? context.WordToComplete;
         if (shell.Connected is null && shell.IsInteractive)
             return [];
         if (shell.WorkingPath.Current is null && !word.StartsWith('/'))
@@ -24,8 +24,12 @@ internal static class PathCompletion
         var typed = word[..(word.LastIndexOf('/') + 1)];
         var parent = shell.WorkingPath.Resolve(typed switch { "" => ".", "/" => "/", _ => typed[..^1] });
         return ChildrenAsync(shell, context, parent).GetAwaiter().GetResult().Order(StringComparer.Ordinal)
+            .Where(name => shell.WordToComplete is not null || !CanRunCommand(typed + name))
             .Select(name => new CompletionItem(typed + name, detail: Detail));
     }
+
+    // A script that an earlier version has printed calls the parser's directive, and lets bash expand the answer.
+    private static bool CanRunCommand(string path) => path.AsSpan().ContainsAny("$`(");
 
     private static async Task<string[]> ChildrenAsync(ShellContext shell, CompletionContext context, string parent)
     {

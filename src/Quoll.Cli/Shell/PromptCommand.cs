@@ -63,7 +63,7 @@ internal sealed class Prompt : IAsyncDisposable
     {
         _shell.Console.Line("Type help for help, or quit to exit. Tab completes names.");
         await RunAsync("connect");
-        var editor = new LineEditor(_history, Complete);
+        var editor = new LineEditor(_history, words => Completions.Of(_lines, _shell, words));
         while (!_isOver && !_stop.IsCancellationRequested)
         {
             _shell.Console.Editor = editor;
@@ -128,12 +128,6 @@ internal sealed class Prompt : IAsyncDisposable
             return ExitCode.Usage;
         }
     }
-
-    // A path may continue, so only other words end with a space.
-    private IEnumerable<string> Complete(string line) =>
-        _lines.Parse(line).GetCompletions(line.Length)
-            .Select(item => item.Detail == PathCompletion.Detail ? item.Label : $"{item.Label} ")
-            .Where(label => !label.StartsWith("/?", StringComparison.Ordinal));
 
     private IEnumerable<Command> Own()
     {

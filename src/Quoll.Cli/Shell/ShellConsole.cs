@@ -123,12 +123,14 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
     }
 
     // Clients choose data and user names, and a terminal would obey control characters in them. JSON stays valid.
-    private static string Escape(string text) => text.Any(IsCommand)
+    public static string Escape(string text) => text.Any(IsCommand)
         ? string.Concat(text.Replace("\r\n", "\n", StringComparison.Ordinal)
             .Select(letter => IsCommand(letter) ? $"\\u{(int)letter:x4}" : $"{letter}"))
         : text;
 
-    private static bool IsCommand(char letter) => char.IsControl(letter) && letter is not ('\n' or '\t');
+    // The controls of the writing direction can make a name look like another one: a, U+202E, gnp.exe as aexe.png.
+    public static bool IsCommand(char letter) => (char.IsControl(letter) && letter is not ('\n' or '\t'))
+        || letter is (>= '\u202a' and <= '\u202e') or (>= '\u2066' and <= '\u2069');
 
     private void WriteError(string text, string? colour)
     {

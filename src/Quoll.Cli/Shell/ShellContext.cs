@@ -42,6 +42,9 @@ internal sealed class ShellContext(ShellSettings settings, ShellConsole console)
 
     public WorkingPath WorkingPath { get; } = new();
 
+    /// <summary>The last word for which <see cref="Completions"/> was asked; null before the first.</summary>
+    public string? WordToComplete { get; set; }
+
     /// <summary>Returns a client with a session.</summary>
     /// <exception cref="ConnectionLossException">No server created a session in time.</exception>
     public async ValueTask<ZooKeeperClient> ConnectAsync(ParseResult parsed, CancellationToken stop)

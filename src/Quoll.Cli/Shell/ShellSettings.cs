@@ -1,7 +1,9 @@
+using System.Collections.Concurrent;
 using System.CommandLine;
 using System.Text;
 using Quoll.Client;
 using Quoll.Protocol.Platform;
+using Quoll.Server.Config;
 
 namespace Quoll.Cli.Shell;
 
@@ -79,6 +81,7 @@ internal sealed class ShellSettings
     };
 
     private readonly Option[] _all;
+    private readonly ConcurrentDictionary<string, bool> _warned = new();
 
     public ShellSettings()
     {
@@ -99,6 +102,9 @@ internal sealed class ShellSettings
 
     /// <summary>Null unless <c>zkCli.sh</c> has started the program.</summary>
     public ZkCliMode? ZkCli { get; init; }
+
+    /// <summary>Receives each warning about the settings of the connection once.</summary>
+    public Action<string>? Warn { get; init; }
 
     /// <summary>The servers of the last <c>connect</c> at the prompt; null for those of the command line.</summary>
     public string? Server { get; set; }
@@ -145,7 +151,7 @@ internal sealed class ShellSettings
             IsGiven(parsed, option) || IsGiven(Start ?? parsed, option) ? Get(parsed, option) : default;
 
         static string Text(Option option, string? value) =>
-            value is null ? "" : $" {option.Name} {Copying.Quote(value)}";
+            value is null ? "" : $" {option.Name} {ShellQuote.Quote(value)}";
     }
 
     /// <summary>Returns the options of the client.</summary>
@@ -160,7 +166,8 @@ internal sealed class ShellSettings
         if (logins > 1)
             throw new UsageException("--auth sasl: a client can log in as one user only.");
         var flags = Environment.GetEnvironmentVariable("QUOLL_CLIENT_FLAGS");
-        var configuration = ClientConfiguration.Read(Get(parsed, _configuration) ?? DefaultConfiguration, flags);
+        var file = Get(parsed, _configuration) ?? DefaultConfiguration;
+        var configuration = ClientConfiguration.Read(file, flags, WarnOnce);
         var server = Server ?? (Environment.GetEnvironmentVariable("QUOLL_SERVER") is null ? DefaultServer : null);
         KerberosConfiguration.Use(configuration.KerberosFile);
         var options = new ZooKeeperClientOptions
@@ -174,7 +181,8 @@ internal sealed class ShellSettings
         };
         try
         {
-            options.Validate();
+            if (options.ParseServers().Warning is { } warning)
+                WarnOnce(warning);
         }
         catch (ArgumentException e)
         {
@@ -182,6 +190,12 @@ internal sealed class ShellSettings
         }
 
         return options;
+    }
+
+    private void WarnOnce(string warning)
+    {
+        if (_warned.TryAdd(warning, true))
+            Warn?.Invoke($"Warning: {warning}");
     }
 
     private static bool IsGiven(ParseResult parsed, Option option) => parsed.GetResult(option) is { Implicit: false };

@@ -4,14 +4,48 @@ using System.Text.Json.Nodes;
 using Quoll.Client;
 using Quoll.Client.Requests;
 using Quoll.Protocol;
+using Quoll.Server.Config;
 using Quoll.Tools.Subtrees;
+using Stat = Quoll.Protocol.Records.Stat;
 
 namespace Quoll.Cli.Shell;
 
 /// <summary>Commands that create and set znodes.</summary>
 internal static class WriteCommands
 {
-    public static IEnumerable<Command> All(ShellContext shell) => [Create(shell), Set(shell), Multi(shell)];
+    private const string MissingData =
+        "The data is missing: pass it as an argument, with --file, or on standard input.";
+
+    public static IEnumerable<Command> All(ShellContext shell) =>
+        [Put(shell), Create(shell), Set(shell), Multi(shell)];
+
+    private static Command Put(ShellContext shell)
+    {
+        var (path, stat, file) = (ShellCommands.Path(shell), ShellCommands.StatFlag(), DataFile());
+        var data = ShellCommands.Last<string?>("data", "The data; by default standard input.");
+        var acl = ShellCommands.Last<string?>("acl", "ACL entries, if the znode is new. An existing ACL stays.");
+        var help = "Store data in a znode; create the znode and its parents if they are missing.\n"
+            + "quoll put /app/config on";
+        return shell.Define("put", help, async invocation =>
+        {
+            var (text, from) = (invocation.Parsed.GetValue(data), invocation.Get(file));
+            var isPiped = IsPiped(shell, text, from);
+            var bytes = await ReadAsync(invocation, text, isPiped ? "-" : from, invocation.Bytes);
+
+            // In a job without input, "put /a $UNSET" must not erase the data.
+            if (bytes is null || (bytes is [] && (isPiped || text == "-")))
+                throw new UsageException($"{MissingData} To store empty data, pass '' or use --file.");
+            var entries = invocation.Get(acl!) is { } given ? AclText.Parse(given) : null;
+            var client = await invocation.ConnectAsync();
+            ShowStat(invocation, await client.PutAsync(invocation.Get(path), bytes, entries, invocation.Stop), stat);
+        }, path, data, acl, stat, file);
+    }
+
+    private static bool IsPiped(ShellContext shell, string? text, string? file) =>
+        (text ?? file) is null && Console.IsInputRedirected && !shell.IsInteractive;
+
+    private static void ShowStat(Invocation invocation, Stat stat, Option<bool> isWanted) => invocation.Show(
+        () => invocation.Get(isWanted) ? StatText.Write(stat) : "", () => new JsonObject { JsonAnswer.Stat(stat) });
 
     private static Command Create(ShellContext shell)
     {
@@ -28,7 +62,7 @@ internal static class WriteCommands
         };
         var parents = new Option<bool>("-p") { Description = "Parents: create missing parents, too." };
         var file = DataFile();
-        return shell.Define("create", "Create a znode.\nquoll create -e /workers/7 'host:port'", async invocation =>
+        return shell.Define("create", "Create a znode.\nquoll create -p /workers/7 'host:port'", async invocation =>
         {
             var bytes = await ReadAsync(invocation, invocation.Parsed.GetValue(data), invocation.Get(file), invocation.Bytes);
             var options = new CreateOptions
@@ -44,6 +78,11 @@ internal static class WriteCommands
             var made = await CreateAsync(client, at, bytes ?? [], options, invocation);
             invocation.Show(
                 $"Created {made.Path}", "", () => new JsonObject { { "path", made.Path }, JsonAnswer.Stat(made.Stat) });
+            if (invocation.Get(ephemeral) && shell.IsSingleCommand)
+            {
+                invocation.Console.Note($"Warning: {made.Path} is ephemeral, so it is deleted now, as this command "
+                    + "ends. To keep it for longer, create it in quoll shell.");
+            }
         }, path, data, acl, ephemeral, sequential, container, ttl, parents, file);
     }
 
@@ -58,6 +97,12 @@ internal static class WriteCommands
         catch (NoNodeException e) when (!invocation.Shell.IsZkCli && path.LastIndexOf('/') is > 0 and var slash)
         {
             throw new ShellException($"{Errors.Explain(e, client)}\n{path[..slash]} is missing. Use -p to create it.");
+        }
+        catch (ZooKeeperException e)
+            when (e.Error == ErrorCode.Unimplemented && options.HasTtl && !invocation.Shell.IsZkCli)
+        {
+            throw new ShellException(
+                $"{Errors.Explain(e, client)}\nFor -t, the servers need extendedTypesEnabled=true.");
         }
     }
 
@@ -109,21 +154,30 @@ internal static class WriteCommands
         {
             var format = invocation.Get(base64) ? ByteFormat.Base64 : invocation.Bytes;
             var (text, from) = (invocation.Parsed.GetValue(data), invocation.Get(file));
-            var isPiped = text is null && from is null && Console.IsInputRedirected && !shell.IsInteractive;
+            var isPiped = IsPiped(shell, text, from);
             var bytes = await ReadAsync(invocation, text, isPiped ? "-" : from, format);
 
             // Apache's shell refuses "set /a $EMPTY". In a job without input, that must not erase the data.
             var isEmptyInput = isPiped && bytes is [];
             if (bytes is null || (isEmptyInput && shell.IsZkCli))
-            {
-                throw new UsageException(
-                    "The data is missing: pass it as an argument, with --file, or on standard input.");
-            }
+                throw new UsageException(MissingData);
 
-            var client = await invocation.ConnectAsync();
-            var set = await client.SetAsync(invocation.Get(path), bytes, invocation.Get(version), invocation.Stop);
-            invocation.Show(() => invocation.Get(stat) ? StatText.Write(set) : "", () => new JsonObject { JsonAnswer.Stat(set) });
+            var (client, at) = (await invocation.ConnectAsync(), invocation.Get(path));
+            var before = isEmptyInput ? await Copying.FindAsync(client, at, invocation.Stop) : null;
+            ShowStat(invocation, await client.SetAsync(at, bytes, invocation.Get(version), invocation.Stop), stat);
+            if (before is { Stat: null or { DataLength: > 0 } })
+                invocation.Console.Note(ErasedWarning(at, before.Stat));
         }, path, data, stat, version, base64, file);
+    }
+
+    // The stat is unknown if the caller may write the znode, but not read it.
+    private static string ErasedWarning(string path, Stat? before)
+    {
+        var quoted = ShellQuote.Quote(path);
+        var wayBack = before is { } stat
+            ? $"To read its former data, run this on a server's machine: quoll get {quoted} --at 0x{stat.Mzxid:x}"
+            : $"To find its former data, run this on a server's machine: quoll history {quoted}";
+        return $"Warning: standard input was empty, so {path} is now empty. quoll put refuses empty input.\n{wayBack}";
     }
 
     private static Command Multi(ShellContext shell)

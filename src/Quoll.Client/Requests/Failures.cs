@@ -59,6 +59,8 @@ internal static class Failures
     // For a create, NoNode means that the parent is missing.
     private static string Meaning(ErrorCode error, OpCode opCode, string root, string? path)
     {
+        if (error == ErrorCode.Unimplemented && opCode == OpCode.CreateTtl)
+            return "the server does not support TTL znodes. Set extendedTypesEnabled=true on the servers";
         if (error != ErrorCode.NoNode || path is null)
             return Meaning(error);
         var perhaps = root.Length == 0

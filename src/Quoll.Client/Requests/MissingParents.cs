@@ -35,6 +35,7 @@ internal static class MissingParents
         {
             if (await ExistsAsync(client, path, cancellationToken).ConfigureAwait(false))
                 break;
+            client.RefuseRepeatedRoot(path);
             missing.Push(path);
         }
 

@@ -13,9 +13,42 @@ internal sealed record ServerAddresses(IReadOnlyList<ServerAddress> Servers, str
 {
     private const int DefaultPort = 2181;
 
+    /// <summary>
+    /// Explains the mistake of a root after each server, as in <c>zk1/app,zk2/app</c>, which means one server and the
+    /// root <c>/app,zk2/app</c>. Null for any other root: <c>/a,b</c> is a valid one.
+    /// </summary>
+    public string? RepeatedRoot
+    {
+        get
+        {
+            var meant = Root.Split(',')[0].TrimEnd('/');
+            var entries = Root.Split(',').Skip(1).Select(entry => entry.Trim().TrimEnd('/')).ToList();
+            if (meant.Length == 0 || entries.Count == 0 || !entries[^1].EndsWith(meant, StringComparison.Ordinal))
+                return null;
+            var others = entries.ConvertAll(
+                entry => entry.EndsWith(meant, StringComparison.Ordinal) ? entry[..^meant.Length] : entry);
+            return others.TrueForAll(IsServer)
+                ? $"The connection string has a root after each server, so it names only {string.Join(',', Servers)}, "
+                    + $"and the root {Root}. Write the root once, at the end: "
+                    + $"{string.Join(',', Servers)},{string.Join(',', others)}{meant}"
+                : null;
+        }
+    }
+
+    /// <summary>The warning for a <see cref="RepeatedRoot"/>; null without one.</summary>
+    public string? Warning => RepeatedRoot is { } mistake
+        ? $"{mistake}. The two roots have separate data and locks, so stop all these clients before you correct one."
+        : null;
+
     public static ServerAddresses Parse(string text)
     {
         var slash = text.IndexOf('/', StringComparison.Ordinal);
+        if (slash > 0 && text.AsSpan(slash - 1).StartsWith("://") && !text.AsSpan(0, slash).EndsWith("::"))
+        {
+            throw new ArgumentException(
+                $"'{text}' is a URL. Remove '{text[..(slash + 2)]}', as in 'zk1:2181,zk2:2181/app'.");
+        }
+
         var root = slash < 0 ? "" : text[slash..].TrimEnd('/');
         if (root.Length > 0)
             Paths.Validate(root);
@@ -31,15 +64,18 @@ internal sealed record ServerAddresses(IReadOnlyList<ServerAddress> Servers, str
     /// <exception cref="ArgumentException">The text is no server address.</exception>
     public static ServerAddress ParseServer(string text)
     {
-        var (host, port) = Split(text);
-        if (host.Length == 0 || port is < 1 or > 65535 || Uri.CheckHostName(host) == UriHostNameType.Unknown)
+        if (!IsServer(text))
         {
             throw new ArgumentException(
                 $"'{text}' is not a server address: expected a host and a port, such as 'zk1:2181' or '[::1]:2181'.");
         }
 
+        var (host, port) = Split(text);
         return new ServerAddress(host, port);
     }
+
+    private static bool IsServer(string text) =>
+        Split(text) is ({ Length: > 0 } host, >= 1 and <= 65535) && Uri.CheckHostName(host) != UriHostNameType.Unknown;
 
     private static (string Host, int Port) Split(string text)
     {

@@ -30,12 +30,14 @@ internal sealed class SessionHost
     {
         Options = options;
         var servers = options.ParseServers();
-        (Root, _observers) = (servers.Root, new StateObservers(this));
+        (Root, RepeatedRoot, _observers) = (servers.Root, servers.RepeatedRoot, new StateObservers(this));
         Schedule = options.Schedule ?? OnThreadPool;
         _budget = new AnswerBudget(Schedule);
         Logger = options.LoggerFactory is { } logs
             ? new LogQueue(logs.CreateLogger<ZooKeeperClient>(), Schedule)
             : NullLogger.Instance;
+        if (servers.Warning is { } warning)
+            Logger.RootRepeated(warning);
         _clock = BootClock.For(options.TimeProvider);
         _start = _clock.GetTimestamp();
         _machine = new SessionMachine(
@@ -54,6 +56,9 @@ internal sealed class SessionHost
 
     /// <summary>The root of all paths, from the connection string.</summary>
     public string Root { get; }
+
+    /// <inheritdoc cref="ServerAddresses.RepeatedRoot"/>
+    public string? RepeatedRoot { get; }
 
     public Action<IThreadPoolWorkItem> Schedule { get; }
 
@@ -363,10 +368,10 @@ internal sealed class SessionHost
 
         effects.Work.Clear();
         foreach (var (tried, why) in effects.Attempts)
-            _observers.OnAttemptFailed(tried, why);
+            _observers.OnAttemptFailed(tried, why, _machine.Now);
         effects.Attempts.Clear();
         foreach (var change in effects.Changes)
-            _observers.Notify(change);
+            _observers.Notify(change, _machine.Now);
         effects.Changes.Clear();
         if (_connection is { IsSending: false } connection && effects.Output.WrittenCount > 0)
         {

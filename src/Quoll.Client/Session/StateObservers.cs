@@ -5,6 +5,9 @@ internal sealed class StateObservers(SessionHost host)
 {
     private readonly List<EventBuffer<StateChange>> _all = [];
 
+    /// <summary>When the outage began; null while the client is connected, and once it has been logged.</summary>
+    private TimeSpan? _unloggedOutage = TimeSpan.Zero;
+
     public StateChange Latest { get; private set; } = new(ConnectionState.Connecting, null, null, null);
 
     /// <summary>The last failed attempt to connect, as text.</summary>
@@ -23,14 +26,21 @@ internal sealed class StateObservers(SessionHost host)
 
     public void Remove(EventBuffer<StateChange> observer) => _all.Remove(observer);
 
-    public void OnAttemptFailed(ServerAddress server, string why)
+    public void OnAttemptFailed(ServerAddress server, string why, TimeSpan now)
     {
         LastAttempt = $"{server}: {why}";
         host.Logger.AttemptFailed(server, why);
+        if (now - _unloggedOutage is { } outage && outage >= host.Options.RequestTimeout)
+        {
+            _unloggedOutage = null;
+            host.Logger.NoConnection((long)outage.TotalSeconds, LastAttempt);
+        }
     }
 
-    public void Notify(StateChange change)
+    public void Notify(StateChange change, TimeSpan now)
     {
+        if (IsConnected(change) != IsConnected(Latest))
+            _unloggedOutage = IsConnected(change) ? null : now;
         Latest = change;
         host.Logger.Changed(
             change.State, change.Session?.ToString() ?? "none", change.Server ?? "none", change.Reason ?? "");
@@ -42,6 +52,9 @@ internal sealed class StateObservers(SessionHost host)
                 host.Schedule(reader);
         }
     }
+
+    private static bool IsConnected(StateChange change) =>
+        change.State is ConnectionState.Connected or ConnectionState.ConnectedReadOnly;
 
     private static bool IsLast(StateChange change) => change.State is ConnectionState.Closed or ConnectionState.AuthenticationFailed;
 }

@@ -37,6 +37,22 @@ public sealed class FencedClient
         return results[0].Stat!.Value;
     }
 
+    /// <summary>
+    /// Sets a znode's data, or creates the znode and its missing parents, as <see cref="ZooKeeperClient.PutAsync"/>
+    /// does. Each of these writes checks the lock.
+    /// </summary>
+    /// <inheritdoc cref="CreateAsync" path="/exception"/>
+    public async ValueTask PutAsync(
+        string path, ReadOnlyMemory<byte> data, IReadOnlyList<AclEntry>? acl = null,
+        CancellationToken cancellationToken = default)
+    {
+        var set = new Transaction().Set(path, data);
+        var create = new Transaction().Create(path, data, new() { Acl = acl });
+        await Put.RunAsync(
+            () => CommitAsync(set, cancellationToken),
+            () => CreateWithParentsAsync(path, create, cancellationToken)).ConfigureAwait(false);
+    }
+
     /// <summary>Deletes a znode.</summary>
     /// <inheritdoc cref="CreateAsync" path="/exception"/>
     public async ValueTask DeleteAsync(string path, int version = -1, CancellationToken cancellationToken = default) =>
@@ -158,6 +174,33 @@ public sealed class FencedClient
         {
             var stat = await _client.ExistsAsync(path, cancellationToken).ConfigureAwait(false);
             return stat is null ? new TransactionResult(path, null) : null;
+        }
+    }
+
+    // The client's root exists, because the lock is below it.
+    private async ValueTask<TransactionResult[]> CreateWithParentsAsync(
+        string path, Transaction create, CancellationToken cancellation)
+    {
+        try
+        {
+            return await CommitAsync(create, cancellation).ConfigureAwait(false);
+        }
+        catch (TransactionFailedException e) when (e.Error == ErrorCode.NoNode && path.LastIndexOf('/') > 0)
+        {
+            await CreateParentAsync(path[..path.LastIndexOf('/')], cancellation).ConfigureAwait(false);
+            return await CommitAsync(create, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private async ValueTask CreateParentAsync(string path, CancellationToken cancellation)
+    {
+        try
+        {
+            await CreateWithParentsAsync(path, new Transaction().Create(path), cancellation).ConfigureAwait(false);
+        }
+        catch (TransactionFailedException e) when (e.Error == ErrorCode.NodeExists)
+        {
+            // Another client has created it meanwhile.
         }
     }
 

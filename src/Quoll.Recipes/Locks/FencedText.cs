@@ -33,6 +33,15 @@ public static class FencedText
         return fenced.SetAsync(path, Encode(text), version, cancellationToken);
     }
 
+    /// <inheritdoc cref="FencedClient.PutAsync"/>
+    public static ValueTask PutAsync(
+        this FencedClient fenced, string path, string text, IReadOnlyList<AclEntry>? acl = null,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(fenced);
+        return fenced.PutAsync(path, Encode(text), acl, cancellationToken);
+    }
+
     /// <inheritdoc cref="FencedClient.SetConfirmedAsync"/>
     public static ValueTask<Protocol.Records.Stat> SetConfirmedAsync(
         this FencedClient fenced, string path, string text, int version = -1,

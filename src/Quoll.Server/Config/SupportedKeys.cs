@@ -231,7 +231,7 @@ internal static class SupportedKeys
             .Means("The size in kilobytes at which the server starts a new transaction log file. 0 or less: no limit."),
         Word("forceSync", "yes", unless: "no", (c, v) => WithLog(c, c.Storage.Log with { ForceSync = v }))
             .Means(
-                "`no` acknowledges writes before they are on disk, so a power failure can lose acknowledged writes."),
+                "`no` confirms writes before they are on disk, so a power failure can lose confirmed writes."),
         Millis("fsync.warningthresholdms", "1000", 0, (c, v) =>
             c with { Storage = c.Storage with { SlowSyncWarning = v } })
             .Means("An fsync that takes longer than this many milliseconds is logged."),

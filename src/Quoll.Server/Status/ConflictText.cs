@@ -18,6 +18,7 @@ internal static class ConflictText
     public static string Of(long from, string why, ServerConfig config) =>
         $"this server does not follow the leader, because their histories conflict: {why}. "
         + "The local data is unchanged. "
+        + "If this server has the history that you want to keep, the leader is the one to rejoin. "
         + Command(from, config);
 
     public static string OfTrees(long leader, ServerConfig config) =>
@@ -29,6 +30,6 @@ internal static class ConflictText
     {
         var file = config.File is { } path ? Path.GetFullPath(path) : "zoo.cfg";
         return "A rejoin moves the local files aside and copies the leader's data, so writes that exist only here are "
-            + $"lost. To rejoin, run: quoll rejoin {file} --from {from}";
+            + $"lost. To rejoin, run: quoll rejoin {ShellQuote.Quote(file)} --from {from}";
     }
 }

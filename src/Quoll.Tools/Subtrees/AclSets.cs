@@ -27,6 +27,10 @@ internal static class AclSets
         .Where(entry => entry.Permissions != Permissions.None)
         .Distinct();
 
+    /// <summary>True if both entries name the same digest user, with different hashes.</summary>
+    public static bool HasOtherPassword(AclEntry one, AclEntry other) =>
+        Names(Hide(one), Hide(other)) && !Names(one, other);
+
     /// <summary>The ACL as text, without the hashes of passwords.</summary>
     public static string Describe(IReadOnlyList<AclEntry>? acl) =>
         acl is null ? "(unreadable)" : AclText.Join(acl.Select(Hide));

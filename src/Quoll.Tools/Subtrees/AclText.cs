@@ -15,7 +15,22 @@ internal static class AclText
     ];
 
     /// <exception cref="FormatException">The text is not an ACL.</exception>
-    public static IReadOnlyList<AclEntry> Parse(string text) => [.. text.Split(',').Select(ParseEntry)];
+    public static IReadOnlyList<AclEntry> Parse(string text)
+    {
+        var texts = new List<string>();
+        foreach (var piece in text.Split(','))
+        {
+            if (texts is [.., var previous] && ContinuesSubject(previous, piece))
+                texts[^1] = $"{previous},{piece}";
+            else
+                texts.Add(piece);
+        }
+
+        var entries = texts.ConvertAll(ParseEntry);
+        foreach (var entry in entries.Where(entry => entry.Scheme == "x509"))
+            CheckCommas(entry.Id);
+        return entries;
+    }
 
     /// <summary>Reads <c>scheme:id</c>. The id may contain commas and colons.</summary>
     /// <param name="text">The identity.</param>
@@ -95,6 +110,15 @@ internal static class AclText
         ["id"] = entry.Id,
         ["permissions"] = Write(entry.Permissions),
     })]);
+
+    // A part of a subject begins with a name such as O or 2.5.4.5, and "=". An entry begins with a scheme and ":".
+    private static bool ContinuesSubject(string entry, string piece)
+    {
+        var isEscaped = (entry.Length - entry.TrimEnd('\\').Length) % 2 == 1;
+        var isPart = piece.TrimStart().Split('=') is [{ Length: > 0 } name, _, ..]
+            && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-');
+        return entry.StartsWith("x509:", StringComparison.Ordinal) && (isEscaped || isPart);
+    }
 
     // Servers compare subjects as texts, and write them without a space between two parts. A backslash precedes a comma within a part.
     private static void CheckCommas(string subject)

@@ -13,16 +13,30 @@ internal sealed class KeptAcls(RestoreRules rules)
     /// <summary>One of these entries makes the restore a failure.</summary>
     public bool HasFailed { get; private set; }
 
+    /// <summary>The caller's logins, which are no unwanted writers.</summary>
+    public IReadOnlyList<Identity> Logins { get; set; } = [];
+
+    /// <summary>The entries that let somebody change a znode, although the source's ACL does not.</summary>
+    public List<AclEntry> UnwantedWriters(ZnodeCopy then, IReadOnlyList<AclEntry>? now)
+    {
+        if (rules.OmittedUsers != OmittedUsers.ReportWriters)
+            return [];
+
+        // The source may replace the very password with which the caller has logged in.
+        var own = Logins.Select(login => new AclEntry(Permissions.All, login.Scheme, login.User))
+            .Where(login => !then.Acl.Any(entry => AclSets.HasOtherPassword(entry, login)));
+        return AclSets.Surplus(now ?? [], [.. then.Acl, .. own], Permissions.All & ~Permissions.Read)
+            .FindAll(entry => !TemporaryAcls.IsRandom(entry));
+    }
+
     public void Add(ZnodeCopy then, IReadOnlyList<AclEntry>? now, List<AclEntry> left)
     {
-        var writers = AclSets.Surplus(now ?? [], then.Acl, Permissions.All & ~Permissions.Read);
-        writers.RemoveAll(TemporaryAcls.IsRandom);
-        if (rules.OmittedUsers == OmittedUsers.ReportWriters && writers.Count > 0)
+        if (UnwantedWriters(then, now) is [_, ..] writers)
         {
             Warn(
                 $"Users who match {AclSets.Describe(writers)} can still change {then.Path}, "
-                + "although the ACL in the imported file does not allow that. To apply the file's ACL, repeat the "
-                + "import with --acls replace. To accept the existing ACL, use --acls keep.",
+                + "although the ACL in the imported file does not allow that. To accept the existing ACL, repeat "
+                + "the import with --acls keep. To apply the file's ACL, use --acls replace.",
                 isFailure: true);
         }
         else if (left.Count > 0)

@@ -1,6 +1,7 @@
 using Quoll.Client;
 using Quoll.Core.Requests;
 using Quoll.Protocol;
+using Quoll.Server.Config;
 
 namespace Quoll.Tools.Subtrees;
 
@@ -94,7 +95,7 @@ internal sealed class KeptParents(RestoreRules rules, Action<string> note)
         if (parent.Now!.Acl is not { } acl || !AclSets.GrantsMore(acl, parent.Then!.Acl, Permissions.Read))
             return;
         var command = rules.Kind == RestoreKind.Undo
-            ? $"restore --subtree {parent.Path} --overwrite"
+            ? $"restore --subtree {ShellQuote.Quote(parent.Path)} --overwrite"
             : "import --overwrite --acls replace";
         var warning =
             $"The current ACL of {parent.Path} ({AclSets.Describe(acl)}) allows more readers than its original ACL "

@@ -270,6 +270,8 @@ internal sealed class RestorePlan
         List($"~ {pair.Path}: {$"{data}, {acl}".Trim(',', ' ')}");
         if (overwrites)
             Plan(then);
+        if (KeptAcls.UnwantedWriters(then, now.Acl).Count > 0)
+            KeptAcls.Logins = await _acls.LoginsAsync();
         if (!setsAcl)
         {
             var expanded = then with { Acl = await _acls.ExpandAuthAsync(then.Acl) };

@@ -72,14 +72,19 @@ internal sealed class TemporaryAcls(ZooKeeperClient client, IReadOnlyList<Creden
     {
         if (!acl.Any(entry => entry.Scheme == "auth"))
             return acl;
-
-        // The server tells only the name of a digest user, which a revoked password shares.
-        var digests = client.Options.Credentials.Concat(logins).Where(login => login.Scheme == "digest")
-            .SelectMany(TemporaryLogin.IdsOf).Select(id => new Identity("digest", id));
-        var own = (await IdentitiesAsync()).Where(identity => identity.Scheme is "sasl" or "x509").Concat(digests);
+        var own = await LoginsAsync();
         var expanded = acl.Where(entry => entry.Scheme == "auth")
             .SelectMany(entry => own.Select(user => new AclEntry(entry.Permissions, user.Scheme, user.User)));
         return [.. acl, .. expanded];
+    }
+
+    /// <summary>The writer's logins as an ACL names them. An address is none, because others may share it.</summary>
+    public async ValueTask<List<Identity>> LoginsAsync()
+    {
+        // The server tells only the name of a digest user, which a revoked password shares.
+        var digests = client.Options.Credentials.Concat(logins).Where(login => login.Scheme == "digest")
+            .SelectMany(TemporaryLogin.IdsOf).Select(id => new Identity("digest", id));
+        return [.. (await IdentitiesAsync()).Where(identity => identity.Scheme is "sasl" or "x509"), .. digests];
     }
 
     /// <summary>Takes the ACL of each znode that the plan creates.</summary>

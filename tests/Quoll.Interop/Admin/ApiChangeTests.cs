@@ -77,6 +77,24 @@ public sealed class ApiChangeTests : IAsyncLifetime
         Assert.Null(await _client.ExistsAsync("/old"));
     }
 
+    // The delete begins with the last child, and needs many transactions to reach the first.
+    [Fact]
+    public async Task A_znode_that_vanishes_during_a_delete_is_a_conflict_and_not_a_missing_root()
+    {
+        _api.User = Super;
+        await _client.PutAsync("/old/a", "");
+        foreach (var some in Enumerable.Range(10_000, 30_000).Chunk(1000))
+            await _client.CommitAsync(some.Aggregate(new Transaction(), (all, n) => all.Create($"/old/n{n}")));
+        var plan = await _api.GetAsync("delete-plan/old");
+        var last = await _client.GetAndWatchAsync("/old/n39999");
+
+        var answer = _api.SendAsync(HttpMethod.Delete, $"znodes/old?zxid={plan.GetProperty("zxid")}", null, 409);
+        await last.Watch.Changed;
+        await _client.DeleteAsync("/old/a");
+
+        Assert.StartsWith("/old/a was deleted by another request", Text(await answer), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task An_export_is_imported_somewhere_else()
     {

@@ -111,6 +111,20 @@ public sealed class DoctorDataTests
         Assert.Equal((5, 1), (start.ExitCode, replay.ExitCode));
     }
 
+    [Fact]
+    public async Task Two_servers_with_one_address_are_a_warning()
+    {
+        await using var server = ServerProcess.Create(ServerKind.Quoll);
+        await File.WriteAllTextAsync(Path.Combine(server.DataDirectory, "myid"), "1");
+        server.Configure(
+        [
+            "initLimit=10", "syncLimit=5", $"server.1=127.0.0.1:{LoopbackPorts.Free()}:{LoopbackPorts.Free()}",
+            "server.2=127.0.0.2:2888:3888", "server.3=127.0.0.2:2888:3888",
+        ]);
+
+        await AssertReportAsync(server, 0, @"warning +Servers 2 and 3 have the same address, 127\.0\.0\.2:2888");
+    }
+
     private static async Task AssertReportAsync(ServerProcess server, int exitCode, string line, params string[] more)
     {
         var shell = new QuollShell(server.Address);

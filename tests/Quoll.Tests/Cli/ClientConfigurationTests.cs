@@ -67,6 +67,21 @@ public sealed class ClientConfigurationTests : IDisposable
 
     private static string Text(Credential? credential) => System.Text.Encoding.UTF8.GetString(credential!.Secret.Span);
 
+    [Fact]
+    public void Only_unknown_TLS_keys_get_a_warning()
+    {
+        var (path, warnings) = (Path.Combine(_home, "client.cfg"), new List<string>());
+        File.WriteAllLines(path,
+        [
+            "zookeeper.client.secure=true", "zookeeper.ssl.truststore.location=ca.jks", "ssl.hostnameVerification=true",
+            "ssl.quorum.protocol=TLSv1.3", "application.name=shop",
+        ]);
+
+        ClientConfiguration.Read(path, warn: warnings.Add);
+
+        Assert.Matches(":2: ssl.truststore.location .*did you mean ssl.trustStore.location", Assert.Single(warnings));
+    }
+
     private string Login(string text)
     {
         var path = Path.Combine(_home, "login.conf");

@@ -19,6 +19,31 @@ public sealed class CommandLineTests
     [InlineData("set /a 'b'\u00a0c'", "set", "/a", "b'\u00a0c")]
     public void A_line_is_split_into_words_as_in_zkCli(string line, params string[] words) => Assert.Equal(words, LineWords.Split(line));
 
+    [Theory]
+    [InlineData("/plain", "/plain")]
+    [InlineData("/it's", "/it's")]
+    [InlineData("/a b", "'/a b'")]
+    [InlineData("/cats' toys", "\"/cats' toys\"")]
+    [InlineData("'a", "''a'")]
+    [InlineData("/a' b\" c", null)]
+    public void A_completed_name_is_quoted_if_the_prompt_would_split_it(string word, string? expected) =>
+        Assert.Equal(expected, LineWords.Quote(word));
+
+    [Theory]
+    [InlineData("x509:CN=app,O=Shop:cdrwa", "CN=app,O=Shop")]
+    [InlineData("x509:CN=a,2.5.4.5=#13:r,world:anyone:r,x509:CN=b,O=c:w", "CN=a,2.5.4.5=#13", "anyone", "CN=b,O=c")]
+    [InlineData(@"x509:O=Shop\, Inc.,C=US:r,ip:10.0.0.1:r", @"O=Shop\, Inc.,C=US", "10.0.0.1")]
+    [InlineData("x509:CN=urn:r,O=a:b:r", "CN=urn:r,O=a:b")]
+    [InlineData("x509:CN=a:r,sasl:x=y:r", "CN=a", "x=y")]
+    public void A_subject_in_an_ACL_may_have_commas_and_colons(string text, params string[] ids) =>
+        Assert.Equal(ids, AclText.Parse(text).Select(entry => entry.Id));
+
+    [Theory]
+    [InlineData("x509:CN=app, O=Shop:cdrwa", "a space after a comma")]
+    [InlineData("sasl:app,O=Shop:cdrwa", "does not have the form")]
+    public void A_subject_that_would_lock_its_owner_out_is_refused(string text, string reason) =>
+        Assert.Contains(reason, Assert.Throws<FormatException>(() => AclText.Parse(text)).Message);
+
     [Fact]
     public void A_quote_that_is_not_closed_is_refused() => Assert.Throws<UsageException>(() => LineWords.Split("set /x 'a b"));
 
@@ -69,6 +94,14 @@ public sealed class CommandLineTests
     [InlineData("sl /", "Unknown command 'sl'. Did you mean 'ls'?")]
     [InlineData("frobnicate", "Unknown command 'frobnicate'.")]
     [InlineData("cd /x", "cd works only at the prompt; run quoll shell first.")]
+    [InlineData("serve --port 2190", "serve has no option --port. To pass --port as data, put -- before it.")]
+    [InlineData("delete -r /a", "delete has no option -r. To pass -r as data, put -- before it.")]
+    [InlineData("ls --sever x /", "ls has no option --sever; use --server. To pass --sever as data, put -- before it.")]
+    [InlineData("ls / --sever x", "ls has no option --sever; use --server. To pass --sever as data, put -- before it.")]
+    [InlineData("--sever x ls /", "ls has no option --sever; use --server. To pass --sever as data, put -- before it.")]
+    [InlineData("set /a -x", null)]
+    [InlineData("set /a -5 more", null)]
+    [InlineData("delete -r /a --help", null)]
     [InlineData("[suggest:2] st", null)]
     [InlineData("rmr /x", "Unknown command 'rmr'. Did you mean 'deleteall'?")]
     [InlineData("create /x -- --ephemeral", null)]

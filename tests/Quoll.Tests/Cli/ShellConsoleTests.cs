@@ -28,4 +28,8 @@ public sealed class ShellConsoleTests
         Assert.Equal($"{Escaped}|{Escaped}|", (isOutput ? output : errors).ToString());
         Assert.Equal($"{Raw}|{Raw}|", (isOutput ? errors : output).ToString());
     }
+
+    [Fact]
+    public void A_name_cannot_reverse_the_writing_direction() =>
+        Assert.Equal("a\\u202egnp.exe \\u2067 שלום", ShellConsole.Escape("a\u202egnp.exe \u2067 שלום"));
 }

@@ -13,11 +13,10 @@ public sealed class LockSnippets : SnippetHost
     {
         var (client, stop, data, archive) = (Connect(), Token, "text"u8.ToArray(), new Archive());
 
-        await client.TryCreateAsync("/report");
         var theLock = new DistributedLock(client, "/locks/report");
         await using LockHandle held = await theLock.AcquireAsync(stop);
         await WorkAsync(held.Lost);                                // fires when the lock is lost or may be lost
-        await held.Fenced.SetAsync("/report", data);               // the server rejects this if the lock is lost
+        await held.Fenced.PutAsync("/report", data);               // the server rejects this if the lock is lost
         await archive.SaveAsync(data, held.FencingToken);          // rejects tokens smaller than the largest it has seen
 
         Assert.Equal(data, (await client.GetAsync("/report", Token)).Data);

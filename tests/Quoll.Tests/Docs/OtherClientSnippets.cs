@@ -13,7 +13,7 @@ public sealed class OtherClientSnippets
     public Task A_znode_is_created_and_replaced() => WithServerAsync(async servers =>
     {
         await using var client = await ZooKeeperClient.ConnectAsync(servers);
-        await client.TryCreateAsync("/greeting", "hello");
+        await client.PutAsync("/greeting", "hello");
         var read = await client.GetAsync("/greeting");
         await client.SetAsync("/greeting", read.Text + "!", read.Stat.Version);
         Assert.Equal("hello!", (await client.GetAsync("/greeting")).Text);

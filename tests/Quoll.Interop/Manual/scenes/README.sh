@@ -3,7 +3,7 @@ scene_README() {
   install -D "$program" artifacts/bin/Quoll.Cli/release/quoll
   "$program" serve &
   eventually "$program" health --ready
-  run 'quoll create'
+  run 'quoll put'
   kill $!
   wait $!
 }

@@ -8,7 +8,7 @@ scene_tour() {
   as_shown "$block" cat /mnt/trial.log
   eventually sh -c 'quoll status 2>&1 | grep "can lose one more"'
   run 'quoll status'
-  run 'quoll create'
+  run 'quoll put'
   quoll leader 2
   eventually quoll status --can-stop 2
   run 'quoll lock'

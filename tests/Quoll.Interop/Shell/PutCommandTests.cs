@@ -1,0 +1,60 @@
+using System.Diagnostics;
+using System.Text.RegularExpressions;
+using Quoll.Interop.Servers;
+
+namespace Quoll.Interop.Shell;
+
+/// <summary><c>put</c>, and the warnings for slips in scripts that write.</summary>
+public sealed class PutCommandTests
+{
+    [Theory]
+    [EachServer]
+    public async Task Put_creates_or_sets_and_refuses_empty_input(ServerKind kind)
+    {
+        await using var server = await ServerProcess.StartAsync(kind);
+
+        Assert.Equal("one\n", Run(server, "quoll put /a/b one world:anyone:rw && quoll get /a/b; echo").Output);
+        Assert.Equal("two\n", Run(server, "echo two | quoll put /a/b && quoll get /a/b").Output);
+        Assert.Contains(": rw", Run(server, "quoll getAcl /a/b").Output);
+        foreach (var line in (string[])["quoll put /a/b $UNSET < /dev/null", "true | quoll put /a/b -"])
+            Assert.Equal("2 two\n", Run(server, $"{line}; echo $? $(quoll get /a/b)").Output);
+        foreach (var line in (string[])["quoll put /a/b ''", "quoll put /a/b --file - < /dev/null"])
+            Assert.Equal("", Run(server, $"quoll put /a/b x && {line} && quoll get /a/b").Success().Output);
+    }
+
+    [Fact]
+    public async Task Set_stores_empty_input_and_names_a_way_back_that_works()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        const string Erase = "quoll set '/a $(b)' < /dev/null";
+
+        var warning = Run(server, $"quoll put '/a $(b)' db1 && {Erase}").Success().Errors;
+
+        var wayBack = Regex.Match(warning, "quoll get .*").Value;
+        Assert.Equal("", Run(server, "quoll get '/a $(b)'").Success().Output);
+        Assert.Equal("db1", Run(server, $"{wayBack} --data {server.ConfigFile}").Success().Output);
+        Assert.Equal("", Run(server, Erase).Success().Errors);
+    }
+
+    [Fact]
+    public async Task Slips_of_create_and_of_the_connection_string_are_named()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, "extendedTypesEnabled=false");
+
+        var ephemeral = Run(server, "quoll create -e /a").Success();
+        var repeated = Run(server, "quoll lock --server $QUOLL_SERVER/shop,zk2:2181/shop /lock -- echo held");
+
+        Assert.Equal("Created /a\n", ephemeral.Output);
+        Assert.Contains("so it is deleted now", ephemeral.Errors);
+        Assert.Contains("extendedTypesEnabled=true", Run(server, "quoll create -t 1000 /a").Errors);
+        Assert.Equal((2, ""), (repeated.ExitCode, repeated.Output));
+        Assert.Contains($"at the end: {server.Address},zk2:2181/shop", repeated.Errors);
+        Assert.Equal("[zookeeper]\n", Run(server, "quoll ls /").Output);
+    }
+
+    private static CommandRun Run(ServerProcess server, string script) => CommandRun.Of(
+        new ProcessStartInfo("sh", ["-c", $"quoll() {{ \"$0\" \"$@\"; }}; {script}", ServerCommand.QuollProgram])
+        {
+            Environment = { ["QUOLL_SERVER"] = server.Address },
+        });
+}

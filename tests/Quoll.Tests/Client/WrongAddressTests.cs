@@ -1,0 +1,93 @@
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
+using Quoll.Client;
+using Quoll.Client.Session;
+using Quoll.Recipes;
+using Quoll.Testing;
+using Quoll.Tests.Testing;
+
+namespace Quoll.Tests.Client;
+
+/// <summary>Mistakes in a connection string are named.</summary>
+public sealed class WrongAddressTests : IDisposable
+{
+    private readonly FakeLogCollector _log = new();
+    private readonly TestClock _clock = new();
+    private readonly LoggerFactory _logs;
+
+    public WrongAddressTests() => _logs = new LoggerFactory([new FakeLoggerProvider(_log)]);
+
+    private IEnumerable<string> Warnings =>
+        from line in _log.GetSnapshot() where line.Level >= LogLevel.Warning select line.Message;
+
+    public void Dispose() => _logs.Dispose();
+
+    [Theory]
+    [InlineData("zk1:2181/shop,zk2:2181/shop", "zk1:2181,zk2:2181/shop")]
+    [InlineData("zk1/a/b/, zk2/a/b/, [::1]:2182/a/b/", "zk1:2181,zk2,[::1]:2182/a/b")]
+    [InlineData("zk1,zk2/shop,zk3,zk4/shop", "zk1:2181,zk2:2181,zk3,zk4/shop")]
+    [InlineData("zk1,zk2/shop", null)]
+    [InlineData("zk1/a,b", null)]
+    [InlineData("zk1/a,b/c", null)]
+    [InlineData("zk1/a,/a", null)]
+    [InlineData("zk1/a,b/c/a", null)]
+    public void Only_a_root_that_repeats_itself_after_a_server_is_a_mistake(string text, string? meant) =>
+        Assert.Equal(meant, ServerAddresses.Parse(text).RepeatedRoot?.Split(' ')[^1]);
+
+    [Fact]
+    public void A_URL_is_named_as_such() => Assert.Contains(
+        "Remove 'zk://'", Assert.Throws<ArgumentException>(() => ServerAddresses.Parse("zk://host:2181/app")).Message);
+
+    [Fact]
+    public async Task A_repeated_root_is_not_created_but_an_existing_one_keeps_working()
+    {
+        const string Root = "/shop,zk2:2181/shop";
+        await using var zk = await Ensembles.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
+        var plain = zk.CreateClient();
+        var client = zk.CreateClient(
+            options => options with { ConnectionString = options.ConnectionString + Root, LoggerFactory = _logs });
+        Func<Task>[] creations =
+        [
+            () => new DistributedLock(client, "/lock").AcquireAsync().AsTask(),
+            () => client.PutAsync("/a", "x").AsTask(),
+            () => client.WithRoot("/deeper").CreateRootAsync().AsTask(),
+        ];
+
+        foreach (var create in creations)
+            Assert.EndsWith("zk2:2181/shop", (await Assert.ThrowsAsync<ArgumentException>(create)).Message);
+
+        Assert.Equal(["zookeeper"], (await plain.GetChildrenAsync("/")).Names);
+        await plain.PutAsync(Root, "");
+        await client.SyncAsync();
+        foreach (var create in creations)
+            await create();
+        Assert.Contains("a root after each server", Assert.Single(Warnings));
+    }
+
+    [Fact]
+    public async Task Each_outage_that_outlasts_the_request_timeout_gets_one_warning_with_its_cause()
+    {
+        await using var zk = await Ensembles.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
+        var isReachable = false;
+        var client = zk.CreateClient(options => options with
+        {
+            Connect = (host, port, stop) =>
+                isReachable ? zk.ConnectAsync(host, port, stop) : throw new IOException("no route"),
+            LoggerFactory = _logs,
+        });
+        for (var outage = 0; outage < 2; outage++)
+        {
+            _clock.Advance(TimeSpan.FromSeconds(14));
+            Assert.Equal(outage, Warnings.Count());
+            _clock.Advance(TimeSpan.FromSeconds(60));
+            Assert.Equal(outage + 1, Warnings.Count(line => line.EndsWith("no route", StringComparison.Ordinal)));
+
+            isReachable = true;
+            _clock.Advance(TimeSpan.FromSeconds(30));
+            Assert.Equal(ConnectionState.Connected, client.State.State);
+            isReachable = false;
+            foreach (var server in zk.Servers)
+                zk.Faults.BreakClients(server);
+        }
+    }
+}
