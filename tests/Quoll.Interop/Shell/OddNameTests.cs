@@ -47,12 +47,13 @@ public sealed class OddNameTests : IAsyncLifetime
         using var terminal = Open(program, plain);
         await RunAsync(terminal, $"{setUp}; echo rea''dy", "ready");
 
-        // Fish appends a space to each completed word.
+        // Fish appends a space to each completed word, and zsh leaves a quote open.
+        var (single, pair) = program == "zsh" ? ("'", "\"") : ("", "");
         var back = program == "fish" ? "\x7f" : "";
         foreach (var number in Enumerable.Range(0, Names.Length))
             await RunAsync(terminal, $"quoll get /n{number}/\t{back}/\t", $"value {number}.");
-        await RunAsync(terminal, "quoll get '/all/two w\t", "listed 0.");
-        await RunAsync(terminal, "quoll get \"/all/it\t", "listed 1.");
+        await RunAsync(terminal, $"quoll get '/all/two w\t{single}", "listed 0.");
+        await RunAsync(terminal, $"quoll get \"/all/it\t{pair}", "listed 1.");
         await RunAsync(terminal, "quoll get /all/host:21\t", "listed 10.");
         await RunAsync(terminal, "true; quoll get /all/a\\$\t", "listed 3.");
         terminal.Type("quoll get /all/a\t\t\t");
