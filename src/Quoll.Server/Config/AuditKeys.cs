@@ -1,3 +1,4 @@
+using static Quoll.Server.Config.ApacheSource;
 using static Quoll.Server.Config.KeyKinds;
 
 namespace Quoll.Server.Config;
@@ -8,17 +9,21 @@ internal static class AuditKeys
     public static IReadOnlyList<ConfigKey> All { get; } =
     [
         Flag("audit.enable", "false", (c, v) => c with { Audit = c.Audit with { Enabled = v } })
+            .From(FileOrFlag).Guard().IfEmpty(EmptyValue.False)
             .Means("Write an audit log."),
         FilePath("audit.file", (c, v) => c with { Audit = c.Audit with { File = v } })
+            .From(QuollOnly)
             .Means(
                 "The path of the audit log; by default `audit.log` in `dataDir`. `/dev/stdout` works if it is a pipe, "
                 + "as in a container."),
         Choice("audit.whenFull", "drop", ["drop", "wait"], (c, v) =>
             c with { Audit = c.Audit with { WaitsWhenFull = v == "wait" } })
+            .From(QuollOnly)
             .Means("What happens when 16 MB of records wait to be written: "
                 + "`drop` discards new records and logs their number, and `wait` stops reading requests."),
         Choice("audit.format", "text", ["text", "json"], (c, v) =>
             c with { Audit = c.Audit with { IsJson = v == "json" } })
+            .From(QuollOnly)
             .Means(
                 "The format of the audit log. `text`: the same as Apache ZooKeeper's. `json`: one JSON object per "
                 + "line."),
@@ -27,6 +32,7 @@ internal static class AuditKeys
             Split(v).Except(["authFailure", "connectionRefused", "reason"]).Any()
                 ? null
                 : c with { Audit = c.Audit with { Additions = Split(v) } })
+            .From(QuollOnly)
             .Means(
                 "Optional additions to the audit log: the events `authFailure` and `connectionRefused`, and the field "
                 + "`reason` (the error of a failed operation)."),

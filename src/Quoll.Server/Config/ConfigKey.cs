@@ -21,6 +21,24 @@ internal enum KeySupport
 /// </summary>
 internal sealed record ConfigKey(string Name, KeySupport Support)
 {
+    private readonly ApacheSource? _source;
+
+    /// <summary>It has no default, because a wrong one would change which of two settings wins.</summary>
+    public ApacheSource Source
+    {
+        get => _source ?? throw new InvalidOperationException($"The key {Name} lacks a call of From.");
+        init => _source = value;
+    }
+
+    public KeyDanger Danger { get; init; }
+
+    public EmptyValue Empty { get; init; }
+
+    public KeyReload Reload { get; init; }
+
+    /// <summary>Nearly every file has the key, so the log of unusual settings omits it.</summary>
+    public bool IsUsual { get; init; }
+
     /// <summary>The default, as it would be written in the file; null if it follows from other keys.</summary>
     public string? Default { get; init; }
 

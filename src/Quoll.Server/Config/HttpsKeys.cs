@@ -1,3 +1,4 @@
+using static Quoll.Server.Config.ApacheSource;
 using static Quoll.Server.Config.KeyKinds;
 
 namespace Quoll.Server.Config;
@@ -13,20 +14,27 @@ internal static class HttpsKeys
     public static IReadOnlyList<ConfigKey> All { get; } =
     [
         Flag("admin.forceHttps", "false", (c, v) => With(c, c.Admin.Https with { IsForced = v }))
+            .From(FileOrFlag).Guard()
             .Means("The admin server speaks only HTTPS, with the key store and trust store set by `ssl.quorum.*`."),
         Flag("admin.portUnification", "false", (c, v) => With(c, c.Admin.Https with { IsOffered = v }))
+            .From(FileOrFlag).Protective().IfEmpty(EmptyValue.False)
             .Means("The admin server accepts both HTTP and HTTPS."),
         Flag("admin.needClientAuth", "false", (c, v) => With(c, c.Admin.Https with { NeedsCertificate = v }))
+            .From(FileOrFlag).Guard()
             .Means("The admin server accepts only HTTPS, and requires a client certificate."),
         Int("metricsProvider.httpsPort", null, -1, (c, v) =>
             With(c, c.Admin.Https with { MetricsPort = v < 0 ? null : v }), max: 65535)
+            .From(FileOnly).Guard().IfEmpty(EmptyValue.UnsetWithoutPrometheus)
             .Means("The HTTPS port for metrics."),
         Flag(NeedsCertificate, "true", (c, v) => With(c, c.Admin.Https with { MetricsNeedCertificate = v }))
+            .From(FileOnly).Guard().IfEmpty(EmptyValue.UnsetWithoutPrometheus)
             .Means("The HTTPS port for metrics requires a client certificate."),
         Flag(Metrics + "want.client.auth", "true", (c, v) => With(c, c.Admin.Https with { MetricsWantCertificate = v }))
+            .From(FileOnly).Guard().IfEmpty(EmptyValue.UnsetWithoutPrometheus)
             .Means("The HTTPS port for metrics asks for an optional client certificate, and rejects an invalid one."),
         .. TlsKeys.Options(Metrics, "false", c => c.Admin.Https.Metrics, (c, tls) => With(c, c.Admin.Https with { Metrics = tls }))
-            .Where(key => OfMetrics.Any(name => key.Name.StartsWith(Metrics + name, StringComparison.Ordinal))),
+            .Where(key => OfMetrics.Any(name => key.Name.StartsWith(Metrics + name, StringComparison.Ordinal)))
+            .Select(key => key.From(FileOnly)),
     ];
 
     public static ServerConfig Complete(ServerConfig config, ConfigReport report)

@@ -79,7 +79,7 @@ internal sealed class JvmFlags
             from setting in SettingsIn(variables, name)
             let key = ConfigKeys.Find(setting.Key)
             where key is { Support: KeySupport.Supported, Name: not SaslKeys.KerberosFile }
-            where !KeyTraits.IsProtective(key.Name) && !setting.Value.AsSpan().Contains(ShellWords.Unknown)
+            where key.Danger == KeyDanger.None && !setting.Value.AsSpan().Contains(ShellWords.Unknown)
             where key.Name != "jute.maxbuffer" || (KeyKinds.TryReadNumber(setting.Value, out var n) && n >= 1 << 20)
             select setting.As(Standing.Fallback,
                 $"Apache's server ignores {name}. Move the setting to SERVER_JVMFLAGS"));

@@ -1,62 +1,82 @@
 namespace Quoll.Server.Config;
 
-/// <summary>Where Apache's server reads a key: in zoo.cfg, in a Java flag, or in both.</summary>
-internal enum ApacheSource { None, File, Flag, Both }
-
-/// <summary>The facts about a key that decide its <see cref="Precedence"/>. The lists hold prefixes of keys.</summary>
-internal static class KeyTraits
+/// <summary>Where Apache's server reads a key. This decides the <see cref="Precedence"/> of its settings.</summary>
+internal enum ApacheSource
 {
-    /// <summary>Apache's QuorumPeerConfig parses these. Any other line sets the property zookeeper.KEY.</summary>
-    private static readonly string[] FileOnly =
-    [
-        "dataDir", "dataLogDir", "clientPort", "secureClientPort", "localSessions", "observerMasterPort", "tickTime",
-        "maxClientCnxns", "minSessionTimeout", "maxSessionTimeout", "initLimit", "syncLimit", "electionAlg", "peerType",
-        "quorumListenOnAllIPs", "dynamicConfigFile", "autopurge.", "standaloneEnabled", "reconfigEnabled", "sslQuorum",
-        "portUnification", "quorum.auth.", "metricsProvider.", "oraclePath",
-    ];
+    QuollOnly,
 
-    /// <summary>These properties lack the prefix <c>zookeeper.</c>, so no line of Apache's file can set them.</summary>
-    private static readonly string[] FlagOnly = ["readonlymode.", "znode.", "java.security."];
+    /// <summary>Apache's QuorumPeerConfig parses the key.</summary>
+    FileOnly,
 
-    private static readonly string[] QuollOnly =
-    [
-        "clientConfigurationFile",
-        "nio.epoll", "logLevel", "leaderTimeout", "keepConnections", "clickHouseExtensions", "preferredLeader",
-        "maxClientCnxnsPerCertificate", "treeSizeLimitInKb", "rateLimit.", "sessionSecret", "admin.console",
-        "admin.hosts", "metricsProvider.counterSuffix", "audit.file", "audit.whenFull", "audit.format", "audit.add",
-        "tlsConnectionSizeInKb", "limitReceiveBuffers", "inheritAcls",
-    ];
+    /// <summary>A property that lacks the prefix <c>zookeeper.</c>, so no line of Apache's file can set it.</summary>
+    FlagOnly,
 
-    private static readonly string[] Guards =
-    [
-        "enforce.auth.", SaslKeys.Required, "authProvider.", SaslKeys.LoginFile, "quorum.auth.", "ssl", "fips-mode",
-        "audit.enable", "DigestAuthenticationProvider.enabled", "clientPortAddress", "secureClientPortAddress",
-        "admin.enableServer", "admin.serverAddress", "admin.forceHttps", "admin.needClientAuth", "admin.snapshot.",
-        "admin.console", "admin.rateLimiter", "admin.restore.", "metricsProvider.ssl.", "metricsProvider.httpsPort",
-        "metricsProvider.httpHost", "sessionSecret", "inheritAcls",
-    ];
+    /// <summary>The property zookeeper.KEY, which any other line of Apache's file sets.</summary>
+    FileOrFlag,
+}
 
-    private static readonly string[] Protective =
-    [
-        .. Guards, "skipACL", "superUser", "DigestAuth", "X509Auth", "SASLAuth", "letAnySaslUser", "allowSaslFailed",
-        SaslKeys.Section, "kerberos.", "security.", "secureClientPort", "portUnification", "client.portUnification",
-        "admin.portUnification", "admin.hosts", "enforceQuota", "forceSync", "dataDir", "dataLogDir", "db.autocreate",
-        "datadir.autocreate", "snapshot.trust.empty",
-    ];
-
-    public static ApacheSource SourceOf(string key) => key switch
-    {
-        _ when Has(QuollOnly, key) => ApacheSource.None,
-        _ when Has(FileOnly, key) => ApacheSource.File,
-        _ when Has(FlagOnly, key) || key == "jute.maxbuffer" => ApacheSource.Flag,
-        _ => ApacheSource.Both,
-    };
-
-    /// <summary>The key keeps somebody out, so running without its setting is dangerous.</summary>
-    public static bool IsGuard(string key) => Has(Guards, key);
+/// <summary>The danger of a wrong or missed setting.</summary>
+internal enum KeyDanger
+{
+    None,
 
     /// <summary>The key decides about access or the safety of data, so guessing its value is dangerous.</summary>
-    public static bool IsProtective(string key) => Has(Protective, key);
+    Protective,
+
+    /// <summary>The key also keeps somebody out, so running without its setting is dangerous, too.</summary>
+    Guard,
+}
+
+/// <summary>The meaning that an empty value has for Apache's server.</summary>
+internal enum EmptyValue
+{
+    /// <summary>The key reads it like any other text, so it may be an error.</summary>
+    AsWritten,
+
+    Unset,
+
+    /// <summary>Only the provider for Prometheus reads the key.</summary>
+    UnsetWithoutPrometheus,
+
+    /// <summary>Java reads every text except "true" as false, whatever the default is.</summary>
+    False,
+
+    /// <summary>Java resolves an empty host name to the loopback address.</summary>
+    Loopback,
+}
+
+/// <summary>Whether a running server can change a key.</summary>
+internal enum KeyReload
+{
+    NeedsRestart,
+
+    /// <summary><see cref="ReloadableKeys.Merge"/> must copy the key's property.</summary>
+    Applies,
+
+    /// <summary>The same, but the meaning depends on keys that need a restart.</summary>
+    Derived,
+}
+
+/// <summary>Declares the traits of a <see cref="ConfigKey"/>, and finds them by a name, which may be unknown.</summary>
+internal static class KeyTraits
+{
+    public static ConfigKey From(this ConfigKey key, ApacheSource source) => key with { Source = source };
+
+    public static ConfigKey Protective(this ConfigKey key) => key with { Danger = KeyDanger.Protective };
+
+    public static ConfigKey Guard(this ConfigKey key) => key with { Danger = KeyDanger.Guard };
+
+    public static ConfigKey IfEmpty(this ConfigKey key, EmptyValue meaning) => key with { Empty = meaning };
+
+    public static ConfigKey Reloads(this ConfigKey key, KeyReload how = KeyReload.Applies) => key with { Reload = how };
+
+    public static ConfigKey Usual(this ConfigKey key) => key with { IsUsual = true };
+
+    public static ApacheSource SourceOf(string key) => ConfigKeys.Find(key)?.Source ?? ApacheSource.FileOrFlag;
+
+    public static bool IsGuard(string key) => ConfigKeys.Find(key)?.Danger == KeyDanger.Guard;
+
+    public static bool IsProtective(string key) => ConfigKeys.Find(key)?.Danger > KeyDanger.None;
 
     public static bool Has(string[] prefixes, string key) =>
         Array.Exists(prefixes, prefix => key.StartsWith(prefix, StringComparison.Ordinal));

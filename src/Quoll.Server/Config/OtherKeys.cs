@@ -1,3 +1,5 @@
+using static Quoll.Server.Config.ApacheSource;
+
 namespace Quoll.Server.Config;
 
 /// <summary>
@@ -8,6 +10,10 @@ internal static class OtherKeys
 {
     private const string Netty = "org.apache.zookeeper.server.NettyServerCnxnFactory";
     private const string Nio = "org.apache.zookeeper.server.NIOServerCnxnFactory";
+    private const string AlwaysReloaded = "changed certificates are always reloaded";
+    private const string TunesUnsupported = "it only tunes a feature that Quoll does not support";
+    private const string LeftToKerberos =
+        "Quoll leaves this to the system's Kerberos library, which is configured in krb5.conf";
 
     public static IReadOnlyList<ConfigKey> All { get; } = [.. Ignored(), .. Warned(), .. Refused()];
 
@@ -18,11 +24,13 @@ internal static class OtherKeys
             "multiAddress.*", "leader.*", "learner.*", "follower.*", "observer.*", "fastleader.*",
             "commitLogCount", "snapshotSizeFactor", "forward_learner_requests_to_commit_processor_disabled", "enableEagerACLCheck",
             "observerMaster.*", "version"),
-        .. Ignored("changed certificates are always reloaded", "client.certReload", "sslQuorumReloadCertFiles"),
+        Ignore("client.certReload", AlwaysReloaded),
+        Ignore("sslQuorumReloadCertFiles", AlwaysReloaded).From(FileOnly).Guard(),
         .. Ignored(
             "Quoll limits concurrent TLS handshakes automatically, and queues the others",
             "netty.server.outstandingHandshake.limit"),
-        .. Ignored("Quoll always uses the operating system's TLS library", "ssl.sslProvider", "ssl.quorum.sslProvider"),
+        .. Ignored("Quoll always uses the operating system's TLS library", "ssl.sslProvider", "ssl.quorum.sslProvider")
+            .Select(KeyTraits.Guard),
         .. Ignored("it tunes threads and buffers that Quoll does not have",
             "nio.numWorkerThreads", "nio.directBufferBytes", "nio.shutdownTimeout", "netty.*",
             "commitProcessor.*",
@@ -43,17 +51,19 @@ internal static class OtherKeys
         .. Ignored("it applies only to clients",
             "client.secure", "clientCnxnSocket", "request.timeout", "disableAutoWatchReset", "shuffleDnsResponse", "hostProvider.*",
             "sasl.client", "sasl.client.*", "sasl.clientconfig", "server.principal", "server.realm"),
-        .. Ignored("Quoll leaves this to the system's Kerberos library, which is configured in krb5.conf",
-            "kerberos.*", "quorum.auth.kerberos.*", "requireKerberosConfig", "kinit", "jaasLoginRenew"),
-        .. Ignored("it only tunes a feature that Quoll does not support",
-            "metricsProvider.*", "messageTracker.BufferSize", "pathStats.*",
+        Ignore("kerberos.*", LeftToKerberos).Protective(),
+        Ignore("quorum.auth.kerberos.*", LeftToKerberos).From(FileOnly).Guard(),
+        .. Ignored(LeftToKerberos, "requireKerberosConfig", "kinit", "jaasLoginRenew"),
+        Ignore("metricsProvider.*", TunesUnsupported).From(FileOnly),
+        .. Ignored(TunesUnsupported, "messageTracker.BufferSize", "pathStats.*",
             "IPAuthenticationProvider.usexforwardedfor", "ensembleAuthName"),
     ];
 
     private static IEnumerable<ConfigKey> Warned() =>
     [
         Warn("admin.*", "the admin server has no such setting, so it is ignored"),
-        Warn("metricsProvider.ssl.*", "the port for metrics has no such setting, so it is ignored"),
+        Warn("metricsProvider.ssl.*", "the port for metrics has no such setting, so it is ignored")
+            .From(FileOnly).Guard(),
         Warn("watchManagerName", "Quoll uses its own watch manager", "org.apache.zookeeper.server.watch.WatchManager",
             "org.apache.zookeeper.server.watch.WatchManagerOptimized"),
         Warn("syncEnabled", "Quoll's observers always write their transaction log to disk", "true"),
@@ -63,7 +73,8 @@ internal static class OtherKeys
             "false"),
         Warn("connection_throttle_*",
             "Quoll does not drop connections at random; to limit the rate of new sessions, set "
-            + "connection_throttle_tokens"),
+            + "connection_throttle_tokens")
+            .Reloads(),
         Warn("request_throttle_drop_stale", "Quoll always drops the queued requests of a closed connection", "true"),
         Warn("request_stale_connection_check", "Quoll always drops the queued requests of a closed connection", "true"),
         Warn("request_stale_latency_check",
@@ -75,11 +86,14 @@ internal static class OtherKeys
             "org.apache.zookeeper.audit.Slf4jAuditLogger", "org.apache.zookeeper.audit.Log4jAuditLogger"),
         Warn("pathStats.enabled", "Quoll does not collect Apache's request path statistics", "false"),
         Warn("ssl.allowReverseDnsLookup",
-            "Quoll verifies host names in certificates without reverse DNS lookups", "false"),
+            "Quoll verifies host names in certificates without reverse DNS lookups", "false")
+            .Guard(),
         Warn("ssl.quorum.allowReverseDnsLookup",
-            "Quoll verifies host names in certificates without reverse DNS lookups", "false"),
+            "Quoll verifies host names in certificates without reverse DNS lookups", "false")
+            .Guard(),
         Warn("java.security.krb5.*",
-            $"the Kerberos library reads only krb5.conf; give its path in {SaslKeys.KerberosFile}"),
+            $"the Kerberos library reads only krb5.conf; give its path in {SaslKeys.KerberosFile}")
+            .From(FlagOnly),
         Warn("requireClientAuthScheme",
             $"Apache's server ignores it, too. To require a login, set {SaslKeys.Required}=true"),
         Warn("controllerPort", "Quoll does not have Apache's test controller"),
@@ -90,17 +104,24 @@ internal static class OtherKeys
     private static IEnumerable<ConfigKey> Refused() =>
     [
         Refuse("ssl.context.supplier.class",
-            "Quoll cannot load Java classes; configure the key store with ssl.keyStore.location"),
+            "Quoll cannot load Java classes; configure the key store with ssl.keyStore.location")
+            .Guard().IfEmpty(EmptyValue.Unset),
         Refuse("ssl.quorum.context.supplier.class",
-            "Quoll cannot load Java classes; configure the key store with ssl.quorum.keyStore.location"),
-        Refuse("ssl.authProvider", "Quoll cannot load this authentication provider; remove it", "x509"),
-        Refuse("ssl.quorum.authProvider", "Quoll cannot load this authentication provider; remove it", "x509"),
+            "Quoll cannot load Java classes; configure the key store with ssl.quorum.keyStore.location")
+            .Guard().IfEmpty(EmptyValue.Unset),
+        Refuse("ssl.authProvider", "Quoll cannot load this authentication provider; remove it", "x509")
+            .Guard().IfEmpty(EmptyValue.Unset),
+        Refuse("ssl.quorum.authProvider", "Quoll cannot load this authentication provider; remove it", "x509")
+            .Guard().IfEmpty(EmptyValue.Unset),
         Refuse("serverCnxnFactory", "Quoll cannot load a Java connection factory; remove it", Nio, Netty),
-        Refuse("oraclePath", "Quoll does not support oracle quorums for two-server ensembles; remove it"),
+        Refuse("oraclePath", "Quoll does not support oracle quorums for two-server ensembles; remove it")
+            .From(FileOnly).IfEmpty(EmptyValue.Unset),
     ];
 
     private static IEnumerable<ConfigKey> Ignored(string why, params string[] names) =>
-        names.Select(name => Named(name, KeySupport.Ignored, why));
+        names.Select(name => Ignore(name, why));
+
+    private static ConfigKey Ignore(string name, string why) => Named(name, KeySupport.Ignored, why);
 
     private static ConfigKey Warn(string name, string instead, params string[] harmless) =>
         Named(name, KeySupport.Warned, instead) with { Harmless = harmless };
@@ -109,7 +130,13 @@ internal static class OtherKeys
         Named(name, KeySupport.Refused, instead) with { Harmless = harmless };
 
     private static ConfigKey Named(string name, KeySupport standing, string instead) =>
-        new(name.TrimEnd('*'), standing) { Instead = instead, IsPrefix = name.EndsWith('*'), Spelling = Truth };
+        new(name.TrimEnd('*'), standing)
+        {
+            Instead = instead,
+            IsPrefix = name.EndsWith('*'),
+            Spelling = Truth,
+            Source = FileOrFlag,
+        };
 
     private static string Truth(string text) => bool.TryParse(text, out var value) ? (value ? "true" : "false") : text;
 }

@@ -1,4 +1,5 @@
 using Quoll.Core.Election;
+using static Quoll.Server.Config.ApacheSource;
 using static Quoll.Server.Config.KeyKinds;
 
 namespace Quoll.Server.Config;
@@ -10,27 +11,34 @@ internal static class PeerLoginKeys
     public static IReadOnlyList<ConfigKey> All { get; } =
     [
         Flag(Prefix + "enableSasl", "false", (c, v) => c with { PeerLogin = c.PeerLogin with { IsOn = v } })
+            .From(FileOnly).Guard()
             .Means("Servers may log in to each other by DIGEST-MD5 or Kerberos."),
         Flag(Prefix + "learnerRequireSasl", "false", (c, v) => c with { PeerLogin = c.PeerLogin with { LogsIn = v } })
+            .From(FileOnly).Guard()
             .Means("This server authenticates to the other servers by SASL."),
         Flag(Prefix + "serverRequireSasl", "false", (c, v) =>
             c with { PeerLogin = c.PeerLogin with { IsDemanded = v } })
+            .From(FileOnly).Guard()
             .Means("This server refuses other servers that do not authenticate by SASL."),
         Text(Prefix + "server.saslLoginContext", "QuorumServer", "the name of a section of the JAAS file", (c, v) =>
             c with { PeerLogin = c.PeerLogin with { UsersSection = v } })
+            .From(FileOnly).Guard()
             .Means("The JAAS section that lists the servers that may log in (`user_NAME=\"password\"`), "
                 + "or that names a keytab."),
         Text(Prefix + "learner.saslLoginContext", "QuorumLearner", "the name of a section of the JAAS file", (c, v) =>
             c with { PeerLogin = c.PeerLogin with { OwnSection = v } })
+            .From(FileOnly).Guard()
             .Means("The JAAS section with this server's `username` and `password`, or its principal and keytab."),
         Text(Prefix + "kerberos.servicePrincipal", "zkquorum/localhost", "a name such as zkquorum/_HOST", (c, v) =>
             v.Contains('/', StringComparison.Ordinal)
                 ? c with { PeerLogin = c.PeerLogin with { ServicePrincipal = v } }
                 : null)
+            .From(FileOnly).Guard().IfEmpty(EmptyValue.Unset)
             .Means("The Kerberos principal of the other servers. "
                 + "`_HOST` stands for the host in their `server.N` entries."),
         Flag("kerberos.canonicalizeHostNames", "false", (c, v) =>
             c with { PeerLogin = c.PeerLogin with { UsesCanonicalNames = v } })
+            .From(FileOrFlag).Protective().IfEmpty(EmptyValue.False)
             .Means(
                 "Treat the hosts in `server.N` entries as aliases, and use their canonical names for Kerberos. TLS and "
                 + "the ensemble configuration still use the host names as written."),

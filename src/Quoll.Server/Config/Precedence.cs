@@ -14,12 +14,12 @@ internal sealed class Precedence(ConfigReport report, bool isTool)
         var (key, source) = (setting.Key, KeyTraits.SourceOf(setting.Key));
         var isRead = (source, setting.IsJavaProperty) switch
         {
-            (ApacheSource.None, _) => true,
-            (ApacheSource.File, true) or (ApacheSource.Flag, false) => false,
-            (ApacheSource.Both, true) => name == $"zookeeper.{key}" || name == "fsync.warningthresholdms",
+            (ApacheSource.QuollOnly, _) => true,
+            (ApacheSource.FileOnly, true) or (ApacheSource.FlagOnly, false) => false,
+            (ApacheSource.FileOrFlag, true) => name == $"zookeeper.{key}" || name == "fsync.warningthresholdms",
             _ => name == key,
         };
-        var right = source == ApacheSource.Flag ? $"-D{key}=... in SERVER_JVMFLAGS" : $"{key}=... in zoo.cfg";
+        var right = source == ApacheSource.FlagOnly ? $"-D{key}=... in SERVER_JVMFLAGS" : $"{key}=... in zoo.cfg";
         return isRead ? setting : setting.As(Standing.IgnoredByApache,
             $"Apache's server ignores it as written here. For both Quoll and Apache to use this value, write {right}");
     }

@@ -5,20 +5,11 @@ internal static class ReloadableKeys
 {
     public const string SuperDigest = "DigestAuthenticationProvider.superDigest";
 
-    /// <summary>The meaning of these depends on keys that need a restart.</summary>
-    public static readonly string[] Derived = ["minSessionTimeout", "maxSessionTimeout", "4lw.commands.whitelist"];
+    /// <inheritdoc cref="KeyReload.Derived"/>
+    public static IEnumerable<string> Derived =>
+        from key in SupportedKeys.All where key.Reload == KeyReload.Derived select key.Name;
 
-    private static readonly string[] Names =
-    [
-        .. Derived, "maxClientCnxns", "maxClientCnxnsPerCertificate", "maxCnxns", "treeSizeLimitInKb",
-        "globalOutstandingLimit", "request_throttle_max_requests", "throttled_op_wait_time", "logLevel",
-        SuperDigest, "X509AuthenticationProvider.superUser", "superUser", "SASLAuthenticationProvider.superPassword",
-        SaslKeys.LoginFile, SaslKeys.Section, "inheritAcls",
-    ];
-
-    private static readonly string[] Prefixes = ["connection_throttle_", "rateLimit.", "autopurge.", "superUser."];
-
-    public static bool Contains(string key) => Names.Contains(key) || KeyTraits.Has(Prefixes, key);
+    public static bool Contains(string key) => ConfigKeys.Find(key)?.Reload > KeyReload.NeedsRestart;
 
     /// <summary>Returns the running configuration with these keys from the next one.</summary>
     public static ServerConfig Merge(ServerConfig running, ServerConfig next)

@@ -1,4 +1,5 @@
 using Quoll.Core.Access;
+using static Quoll.Server.Config.ApacheSource;
 using static Quoll.Server.Config.KeyKinds;
 
 namespace Quoll.Server.Config;
@@ -20,45 +21,58 @@ internal static class SaslKeys
     [
         Text(LoginFile, null, "the path of a JAAS file", (c, v) =>
             PathOf(v) is { } file ? c with { Sasl = c.Sasl with { LoginFile = file } } : null)
+            .From(FlagOnly).Guard().Reloads()
             .Means(
                 "The JAAS file, with users for DIGEST-MD5 or a keytab for Kerberos. If clients must log in, the file "
                 + "needs the section named by `sasl.serverconfig`."),
         Text(KerberosFile, null, "a path such as /etc/krb5.conf", (c, v) =>
             PathOf(v) is { } file ? c with { Sasl = c.Sasl with { KerberosFile = file } } : null)
+            .From(FlagOnly).IfEmpty(EmptyValue.Unset)
             .Means("The path of `krb5.conf`; by default the system's. Overrides the variable `KRB5_CONFIG`."),
         Text(Section, "Server", "the name of a section of the JAAS file", (c, v) =>
             v.Length > 0 ? c with { Sasl = c.Sasl with { Section = v } } : null)
+            .From(FileOrFlag).Protective().Reloads()
             .Means("The section of the JAAS file that the server uses to authenticate clients."),
         Text("authProvider.", null,
             $"{Provider}, or Apache's provider for digest or ip; Quoll cannot load others, "
             + "and ignoring them would change who has access",
             WithProvider)
+            .From(FileOrFlag).Guard().IfEmpty(EmptyValue.Unset)
             .Means("`org.apache.zookeeper.server.auth.SASLAuthenticationProvider` allows `sasl` in ACLs. Apache's "
                 + "providers for `digest`, `ip` and `x509` are also accepted. Any other class is a configuration "
                 + "error.") with { IsPrefix = true },
         Flag(Required, "false", (c, v) => c with { Sasl = c.Sasl with { IsRequired = v } })
+            .From(FileOrFlag).Guard()
             .Means("Serve only clients that have logged in by SASL. Overrides `enforce.auth.schemes`."),
         Flag("allowSaslFailedClients", "false", (c, v) => With(c, c.Sasl.Options with { ServesFailedClients = v }))
+            .From(FileOrFlag).Protective().IfEmpty(EmptyValue.False)
             .Means("Keep a connection open after a failed SASL login. The client gets no SASL identity."),
         Text("superUser", null, "a user", WithSuperUser)
+            .From(FileOrFlag).Protective().IfEmpty(EmptyValue.Unset).Reloads()
             .Means("SASL users with all permissions."),
         Text("superUser.", null, "a user", WithSuperUser)
+            .From(FileOrFlag).Protective().IfEmpty(EmptyValue.Unset).Reloads()
             .Means("SASL users with all permissions.") with { IsPrefix = true },
         Text("letAnySaslUserDoX", null,
             "a user name for sasl ACL entries", (c, v) => With(c, c.Sasl.Options with { AnyUser = v }))
+            .From(FileOrFlag).Protective()
             .Means("If this is set to NAME, the ACL entry `sasl:NAME` matches every SASL user."),
         Flag("kerberos.removeHostFromPrincipal", "false", (c, v) => WithNames(c, c.Sasl.Names with { RemovesHost = v }))
+            .From(FileOrFlag).Protective().IfEmpty(EmptyValue.False)
             .Means("Remove the host from Kerberos principals: `app/host@REALM` is `app@REALM` in ACLs."),
         Flag("kerberos.removeRealmFromPrincipal", "false", (c, v) =>
             WithNames(c, c.Sasl.Names with { RemovesRealm = v }))
+            .From(FileOrFlag).Protective().IfEmpty(EmptyValue.False)
             .Means("Remove the realm from Kerberos principals: `alice@REALM` is `alice` in ACLs, "
                 + "if a rule in `security.auth_to_local` matches."),
         Text("security.auth_to_local", "DEFAULT", "rules such as RULE:[1:$1@$0](.*@REALM)s/@.*// and DEFAULT", (c, v) =>
             AuthToLocal.Parse(v) is { } rules ? WithNames(c, c.Sasl.Names with { Rules = rules }) : null)
+            .From(FileOrFlag).Protective()
             .Means("Rules that shorten Kerberos principals, in Hadoop's syntax. `DEFAULT` matches all names of the "
                 + "default realm in `krb5.conf`. A name that matches no rule is unchanged."),
         Text("SASLAuthenticationProvider.superPassword", null, "a password", (c, v) =>
             v.Length > 0 ? c with { Sasl = c.Sasl with { SuperPassword = v } } : null)
+            .From(FileOrFlag).Protective().Reloads()
             .Means("Replaces the password of the user `super` in the JAAS file.") with { Secret = true },
     ];
 

@@ -200,9 +200,9 @@ internal static class ServerConfigReader
         var problem = $"{Shown(key, setting)}: expected {key.Expected}{hint}";
 
         // Apache's server uses the default in place of a property that it cannot parse. It has no key logLevel.
-        var apacheStarts = KeyTraits.SourceOf(key.Name) is ApacheSource.Both or ApacheSource.Flag
+        var apacheStarts = key.Source is ApacheSource.FileOrFlag or ApacheSource.FlagOnly
             || setting is { Standing: not Standing.Certain } or { Key: "logLevel" };
-        var isError = !apacheStarts || setting.FromCommandLine || KeyTraits.IsProtective(key.Name);
+        var isError = !apacheStarts || setting.FromCommandLine || key.Danger != KeyDanger.None;
         report.Warnings.RemoveAll(said => (said.Key, said.File, said.Line) == (key.Name, setting.File, setting.Line));
         report.Add(setting, isError ? problem : $"{problem}. The default applies", isError);
         return isError ? config : config with { InvalidKeys = config.InvalidKeys.Add(setting.Key, problem) };

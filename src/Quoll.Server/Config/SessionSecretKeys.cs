@@ -1,5 +1,6 @@
 using System.Text;
 using Quoll.Core.Sessions;
+using static Quoll.Server.Config.ApacheSource;
 using static Quoll.Server.Config.KeyKinds;
 
 namespace Quoll.Server.Config;
@@ -14,11 +15,13 @@ internal static class SessionSecretKeys
     public static IReadOnlyList<ConfigKey> All { get; } =
     [
         FilePath(PathKey, (c, v) => c with { Auth = c.Auth with { SessionSecretPath = v } })
+            .From(QuollOnly).Guard()
             .Means(
                 "A file with the secret from which session passwords are derived: at least 16 characters, the same on "
                 + "all servers. Without a secret, anybody can take over a session."),
         Choice(UseKey, "require", ["accept", "give", "require"], (c, v) =>
             c with { Auth = c.Auth with { SessionSecretUse = Enum.Parse<SecretUse>(v, ignoreCase: true) } })
+            .From(QuollOnly).Guard()
             .Means(
                 "`accept`: the server accepts session passwords derived from `sessionSecretFile`. `give`: it "
                 + "also issues them. `require`: it also rejects any other password. To add a secret to a running "

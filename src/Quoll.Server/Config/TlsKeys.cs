@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Authentication;
 using Quoll.Protocol.Platform;
+using static Quoll.Server.Config.ApacheSource;
 using static Quoll.Server.Config.KeyKinds;
 
 namespace Quoll.Server.Config;
@@ -23,14 +24,19 @@ internal static class TlsKeys
     private static ConfigKey[] Ports() =>
     [
         Int("secureClientPort", null, 0, (c, v) => c with { Tls = c.Tls with { Port = v } }, max: 65535)
+            .From(FileOnly).Protective()
             .Means("A port that accepts only TLS. `clientPort` may then be omitted."),
         Address("secureClientPortAddress", null, (c, v) => c with { Tls = c.Tls with { Address = v } })
+            .From(FileOnly).Guard().IfEmpty(EmptyValue.Loopback)
             .Means("The address of `secureClientPort`; by default all."),
         Flag("client.portUnification", "false", (c, v) => c with { Tls = c.Tls with { OnClientPort = v } })
+            .From(FileOrFlag).Protective().IfEmpty(EmptyValue.False)
             .Means("`clientPort` accepts clients with and without TLS."),
         Flag("sslQuorum", "false", (c, v) => c with { Tls = c.Tls with { ToPeers = v } })
+            .From(FileOnly).Guard()
             .Means("This server connects to the others with TLS."),
         Flag("portUnification", "false", (c, v) => c with { Tls = c.Tls with { FromPeersToo = v } })
+            .From(FileOnly).Protective()
             .Means("The ports for other servers accept connections with and without TLS."),
         Flag("fips-mode", "false", (c, v) => c with
         {
@@ -40,12 +46,15 @@ internal static class TlsKeys
                 Peers = c.Tls.Peers with { Stores = c.Tls.Peers.Stores with { FipsMode = v } },
             },
         })
+            .From(FileOrFlag).Guard().IfEmpty(EmptyValue.False)
             .Means("`true` refuses JKS files and logins by DIGEST-MD5. Names in certificates are still checked. "
                 + "Which algorithms are allowed is up to the operating system's OpenSSL."),
         Text("X509AuthenticationProvider.superUser", null, "the subject of a certificate, as in CN=admin,O=Example", (c, v) =>
             v.Contains('=', StringComparison.Ordinal) ? c with { Peer = c.Peer with { SuperSubject = v } } : null)
+            .From(FileOrFlag).Protective().IfEmpty(EmptyValue.Unset).Reloads()
             .Means("The subject of the certificate whose owner has all permissions, written as `whoami` shows it."),
         FilePath("clientConfigurationFile", (c, v) => c with { ClientConfigurationFile = v })
+            .From(QuollOnly)
             .Means("The client configuration file that `doctor`, `backup`, `restore` and `undelete` use with this "
                 + "`zoo.cfg`. `--client-configuration` overrides this key. By default, these commands connect to the "
                 + "client port in `zoo.cfg`. With TLS, they use the host name in this server's `server.N` entry."),
@@ -54,7 +63,7 @@ internal static class TlsKeys
     public static ConfigKey[] Options(
         string prefix, string callers, Func<ServerConfig, TlsOptions> of, Func<ServerConfig, TlsOptions, ServerConfig> with)
     {
-        return
+        ConfigKey[] keys =
         [
             Store("keyStore.location", "a file or a directory", (s, v) => s with { KeyPath = OrNone(v) })
                 .Means("The server's key and certificates: a PEM, PKCS12 or JKS file, or a directory with `tls.crt` "
@@ -75,16 +84,19 @@ internal static class TlsKeys
                 .Means("A file with the store's password."),
             Choice(prefix + "clientAuth", "need", ["need", "want", "none"], (c, v) =>
                 with(c, of(c) with { Demand = Enum.Parse<CertificateDemand>(v, ignoreCase: true) }))
+                .IfEmpty(EmptyValue.Unset)
                 .Means(
                     "Whether the connecting side must present a certificate: `need`, `want` or `none`. Between "
                     + "servers, `none` lets anybody join; with `want`, a server without a certificate is still refused "
                     + "if host name verification is on."),
             Option("protocol", "TLSv1.2 or TLSv1.3", (o, v) =>
                 UpTo(v) is { } highest ? o with { UpTo = highest } : null)
+                .IfEmpty(EmptyValue.Unset)
                 .Means("The highest version of TLS: `TLSv1.2` or `TLSv1.3`. "
                     + "By default the operating system decides, and normally allows both."),
             Option("enabledProtocols", "TLSv1.2, TLSv1.3 or both, separated by a comma", (o, v) =>
                 Versions(v) is { } versions ? o with { Versions = versions } : null)
+                .IfEmpty(EmptyValue.Unset)
                 .Means("A list of TLS versions; overrides `protocol`. Versions older than 1.2 are ignored."),
             Option("ciphersuites", SuitesExpected(SystemTls.ChoosesSuites), (o, v) =>
                 Suites(v, SystemTls.ChoosesSuites) is { } suites ? o with { Suites = suites } : null)
@@ -94,16 +106,21 @@ internal static class TlsKeys
                     + "the client configuration of Quoll's tools. `ssl.quorum.hostnameVerification` applies between "
                     + "servers; setting it to `false` also turns off `ssl.quorum.clientHostnameVerification`."),
             Flag(prefix + "clientHostnameVerification", callers, (c, v) => with(c, of(c) with { ChecksCallers = v }))
+                .IfEmpty(callers == "false" ? EmptyValue.False : EmptyValue.AsWritten)
                 .Means("Verify that a connecting client's certificate matches its address, or that a connecting "
                     + "server's certificate matches its host name."),
             Flag(prefix + "crl", "false", (c, v) => with(c, of(c) with { ReadsLists = v }))
+                .IfEmpty(EmptyValue.False)
                 .Means("Ask the CA whether a certificate was revoked."),
             Flag(prefix + "ocsp", "false", (c, v) => with(c, of(c) with { PrefersOcsp = v }))
+                .IfEmpty(EmptyValue.False)
                 .Means("Ask the CA whether a certificate was revoked."),
             Millis(prefix + "handshakeDetectionTimeoutMillis", "5000", int.MinValue, (c, v) =>
                 with(c, of(c) with { HandshakeTimeout = v > TimeSpan.Zero ? v : TimeSpan.FromSeconds(5) }))
+                .IfEmpty(EmptyValue.Unset)
                 .Means("The total time for which the other side may be silent during a TLS handshake."),
         ];
+        return Array.ConvertAll(keys, key => key.From(FileOrFlag).Guard());
 
         ConfigKey Store(string name, string expected, Func<StoreSettings, string, StoreSettings> set) =>
             Option(name, expected, (o, v) => o with { Stores = set(o.Stores, v) });

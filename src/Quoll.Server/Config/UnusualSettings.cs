@@ -5,9 +5,6 @@ namespace Quoll.Server.Config;
 /// <summary>Logs the settings that differ from their defaults, with their origins.</summary>
 internal static partial class UnusualSettings
 {
-    /// <summary>Nearly every file has these.</summary>
-    private static readonly string[] Usual = ["dataDir", "dataLogDir", "clientPort", "tickTime", "initLimit", "syncLimit"];
-
     public static void Log(ServerConfig config, ILogger logger)
     {
         foreach (var line in Describe(config))
@@ -19,7 +16,7 @@ internal static partial class UnusualSettings
         from setting in config.Given
         let key = ConfigKeys.Find(setting.Key)
         where key is { Support: KeySupport.Supported } && setting.Value != key.Default
-        where setting.IsJavaProperty || !Usual.Contains(key.Name)
+        where setting.IsJavaProperty || !key.IsUsual
         let shown = key.Secret ? $"{setting.Key}=(hidden)" : $"{setting.Key}={setting.Value}"
         group setting.Line is { } line ? $"{shown} (line {line})" : shown by setting.File ?? "--set" into source
         select $"settings from {source.Key}: {string.Join(", ", source)}";

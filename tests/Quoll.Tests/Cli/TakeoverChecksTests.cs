@@ -86,8 +86,8 @@ public sealed class TakeoverChecksTests : IDisposable
 
         Assert.Empty(
             from key in ConfigKeys.All
-            where KeyTraits.SourceOf(key.Name) != ApacheSource.None
-            where KeyTraits.IsProtective(key.Name) != KeyTraits.Has(prefixes, key.Name)
+            where key.Source != ApacheSource.QuollOnly
+            where key.Danger > KeyDanger.None != KeyTraits.Has(prefixes, key.Name)
             select key.Name);
     }
 

@@ -60,10 +60,12 @@ public sealed class ServerReferenceTests : ConfigScratch
     private static string NamesOf(IEnumerable<ConfigKey> keys) =>
         Code(keys.Select(key => key.IsPrefix ? $"{key.Name}*" : key.Name));
 
-    private static string SourceOf(ConfigKey key) => KeyTraits.SourceOf(key.Name) switch
+    private static string SourceOf(ConfigKey key) => key.Source switch
     {
-        ApacheSource.None => "Quoll only",
-        var source => source.ToString().ToLowerInvariant(),
+        ApacheSource.QuollOnly => "Quoll only",
+        ApacheSource.FileOnly => "file",
+        ApacheSource.FlagOnly => "flag",
+        _ => "both",
     };
 
     private static string DefaultOf(ConfigKey key) => key.Default is { Length: > 0 } text ? Code(text) : "";

@@ -28,7 +28,7 @@ public sealed class EmptyValueTests : ConfigScratch
     {
         Directory.CreateDirectory(Path.Combine(DataDir, "version-2"));
         var refused = ConfigKeys.All.Select(key => key.IsPrefix ? $"{key.Name}1" : key.Name)
-            .Where(name => KeyTraits.SourceOf(name) != ApacheSource.None && ReadWith($"{name}=").Config is null)
+            .Where(name => KeyTraits.SourceOf(name) != ApacheSource.QuollOnly && ReadWith($"{name}=").Config is null)
             .ToHashSet();
 
         refused.SymmetricExceptWith([.. RefusedByApache, .. Dangerous]);

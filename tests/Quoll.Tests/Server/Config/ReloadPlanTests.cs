@@ -15,7 +15,7 @@ public sealed class ReloadPlanTests : ConfigScratch
         foreach (var key in SupportedKeys.All)
         {
             var next = values.Select(value => key.Apply(running, value)).FirstOrDefault(config => config is not null);
-            var expected = ReloadableKeys.Contains(key.Name) ? next : running;
+            var expected = key.Reload == KeyReload.NeedsRestart ? running : next;
             var merged = ReloadableKeys.Merge(running, next ?? running) with { Given = running.Given };
 
             Assert.True(expected == merged, key.Name);
@@ -26,7 +26,7 @@ public sealed class ReloadPlanTests : ConfigScratch
     public void The_manual_lists_each_reloadable_key()
     {
         var page = File.ReadAllText(Repository.FullPath("docs/operate/configuration.md"));
-        var names = SupportedKeys.All.Select(key => key.Name).Where(ReloadableKeys.Contains)
+        var names = SupportedKeys.All.Where(key => key.Reload != KeyReload.NeedsRestart).Select(key => key.Name)
             .Where(name => !name.StartsWith("connection_throttle_", StringComparison.Ordinal));
 
         Assert.All(names, name => Assert.Contains($"`{name}", page, StringComparison.Ordinal));
