@@ -28,18 +28,25 @@ internal sealed class LockedJob : IDisposable
         _program = _processes?.Program ?? Process.Start(start)!;
     }
 
-    private bool HasProcesses => !_program.HasExited || _processes?.List().Count > 0;
+    private bool HasProcesses => !_program.HasExited || _processes?.MayRun == true;
 
     /// <returns>The program's exit code; null if the lock was lost, and the job was stopped.</returns>
     /// <exception cref="ShellException">Some processes of the job could not be stopped.</exception>
-    public static async Task<int?> RunAsync(LockHandle held, string[] command, CancellationToken stop)
+    public static async Task<int?> RunAsync(LockHandle held, string[] command, Invocation invocation)
     {
+        var stop = invocation.Stop;
         var start = new ProcessStartInfo(command[0], command[1..]);
         start.Environment["QUOLL_FENCING_TOKEN"] = held.FencingToken.ToString(CultureInfo.InvariantCulture);
         start.Environment["QUOLL_PATH"] = held.Path;
         try
         {
             using var job = new LockedJob(held, start);
+            if (job._processes is { AdoptsOrphans: false })
+            {
+                invocation.Console.Note("Warning: this system refuses PR_SET_CHILD_SUBREAPER, so children that outlive "
+                    + $"{command[0]} cannot be stopped. In a script, start the job with exec.");
+            }
+
             if (await job.EndsByItselfAsync(stop))
                 return job._program.ExitCode;
             await job.StopAsync();
@@ -83,10 +90,11 @@ internal sealed class LockedJob : IDisposable
         await using var whenLost = _held.Lost.Register(() => danger.CancelAfter(_held.Session.Margin / 2));
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, danger.Token);
 
+        _processes?.BeginStop();
         ProcessSignals.TryAskToEnd(_program);
         if (await CompletesAsync(_program.WaitForExitAsync(deadline.Token)))
         {
-            _processes?.Signal(ProcessSignals.Terminate);
+            _processes?.Terminate();
             if (await CompletesAsync(UntilGoneAsync(null, deadline.Token)))
                 return;
         }
@@ -105,20 +113,20 @@ internal sealed class LockedJob : IDisposable
 
         // The signal is repeated, because a process may start another one before it dies.
         using var timeout = new CancellationTokenSource(Timeout);
-        if (await CompletesAsync(UntilGoneAsync(ProcessSignals.Kill, timeout.Token)) || !HasProcesses)
+        if (await CompletesAsync(UntilGoneAsync(_processes.Kill, timeout.Token)))
             return;
-        var survivors = _processes.List().Select(process => $"{process.Id} ({process.Name})");
+        var survivors = _processes.List().Select(process => $"{process.Id} ({process.Name})")
+            .DefaultIfEmpty("some that keep starting new ones");
         throw new ShellException(
             $"Cannot stop these processes of the job: {string.Join(", ", survivors)}. They may belong to another "
             + $"user, as under sudo. Stop them now, because another client can take {_held.Path} while they run.");
     }
 
-    private async Task UntilGoneAsync(int? signal, CancellationToken deadline)
+    private async Task UntilGoneAsync(Action? repeat, CancellationToken deadline)
     {
         while (HasProcesses)
         {
-            if (signal is { } number)
-                _processes?.Signal(number);
+            repeat?.Invoke();
             await Task.Delay(PollInterval, deadline);
         }
     }

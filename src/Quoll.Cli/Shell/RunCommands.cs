@@ -52,7 +52,7 @@ internal static class RunCommands
                 throw new ShellException($"Timed out waiting for the lock {theLock.Path}.");
             await using (held)
             {
-                invocation.ExitCode = await LockedJob.RunAsync(held, invocation.Get(program), invocation.Stop)
+                invocation.ExitCode = await LockedJob.RunAsync(held, invocation.Get(program), invocation)
                     ?? throw new ShellException(Ended("the lock", held, invocation.Get(program)));
             }
         }, path, program, wait, containers);
@@ -70,7 +70,7 @@ internal static class RunCommands
             while (true)
             {
                 await using var leadership = await election.CampaignAsync(invocation.Stop);
-                if (await LockedJob.RunAsync(leadership, invocation.Get(program), invocation.Stop) is { } code)
+                if (await LockedJob.RunAsync(leadership, invocation.Get(program), invocation) is { } code)
                 {
                     invocation.ExitCode = code;
                     return;

@@ -23,14 +23,17 @@ internal sealed class JobProcesses : IDisposable
     private readonly int _programId;
     private readonly PosixSignalRegistration _reaping;
 
+    /// <summary>The sessions of the job's processes when it was asked to stop.</summary>
+    private HashSet<int> _sessionsAtStop = [];
+    private int _reaped;
+
     [SupportedOSPlatform("linux")]
     public JobProcesses(ProcessStartInfo start)
     {
-        var all = ProcessEntry.List();
+        var all = ProcessEntry.Enumerate().ToList();
         _session = all.Single(process => process.Id == Environment.ProcessId).Session;
         _strangers = [.. Descendants(all, _ => true).Select(process => (process.Id, process.StartTime))];
-        if (Libc.ProcessControl(SetChildSubreaper, 1, 0, 0, 0) != 0)
-            throw Libc.Failure("prctl(PR_SET_CHILD_SUBREAPER)");
+        AdoptsOrphans = Libc.ProcessControl(SetChildSubreaper, 1, 0, 0, 0) == 0;
         Program = Process.Start(start)!;
         _programId = Program.Id;
         _reaping = PosixSignalRegistration.Create(PosixSignal.SIGCHLD, _ => ReapAdopted());
@@ -39,12 +42,40 @@ internal sealed class JobProcesses : IDisposable
 
     public Process Program { get; }
 
-    /// <summary>The job's running processes, without the daemons that it has started.</summary>
-    public List<ProcessEntry> List() =>
-        Descendants(ProcessEntry.List(), process => !IsStranger(process) && !IsDaemon(process));
+    /// <summary>False if the system refuses that, as some sandboxes and emulators do.</summary>
+    public bool AdoptsOrphans { get; }
 
-    /// <summary>Sends a signal to each of these processes. The next list shows those that did not get it.</summary>
-    public void Signal(int signal) => List().ForEach(process => _ = Libc.Signal(process.Id, signal));
+    /// <summary>False only if no process of the job runs.</summary>
+    /// <remarks>A list misses a process that starts a child and exits meanwhile, and the child as well.</remarks>
+    public bool MayRun
+    {
+        get
+        {
+            var reaped = Volatile.Read(ref _reaped);
+            var isListed = List().Count > 0;
+            ReapAdopted();
+            return isListed || Volatile.Read(ref _reaped) != reaped;
+        }
+    }
+
+    /// <summary>The job's running processes, without the daemons that it has started.</summary>
+    public List<ProcessEntry> List() => Descendants(ProcessEntry.Enumerate(), IsOfJob);
+
+    /// <summary>Call this before the first signal.</summary>
+    public void BeginStop() => _sessionsAtStop = [.. List().Select(process => process.Session)];
+
+    /// <summary>Sends SIGTERM to each process of the job.</summary>
+    public void Terminate() => List().ForEach(process => _ = Libc.Signal(process.Id, ProcessSignals.Terminate));
+
+    /// <summary>Sends SIGKILL to each process of the job. <see cref="MayRun"/> tells whether any has escaped.</summary>
+    public void Kill()
+    {
+        // An orphan is killed as soon as it is read: by the end of a listing, it may have started a successor.
+        var orphans = ProcessEntry.Enumerate().Where(process => process.Parent == Environment.ProcessId);
+        foreach (var process in orphans.Where(process => process.Id != _programId && IsOfJob(process)))
+            _ = Libc.Signal(process.Id, ProcessSignals.Kill);
+        List().ForEach(process => _ = Libc.Signal(process.Id, ProcessSignals.Kill));
+    }
 
     public void Dispose()
     {
@@ -54,7 +85,7 @@ internal sealed class JobProcesses : IDisposable
     }
 
     // Parents come before their children. The children of a process that is left out are left out, too.
-    private static List<ProcessEntry> Descendants(List<ProcessEntry> all, Func<ProcessEntry, bool> isIncluded)
+    private static List<ProcessEntry> Descendants(IEnumerable<ProcessEntry> all, Func<ProcessEntry, bool> isIncluded)
     {
         var children = all.Where(process => process.Id != Environment.ProcessId).ToLookup(process => process.Parent);
         var found = children[Environment.ProcessId].Where(isIncluded).ToList();
@@ -63,11 +94,17 @@ internal sealed class JobProcesses : IDisposable
         return found;
     }
 
-    private bool IsStranger(ProcessEntry process) => _strangers.Contains((process.Id, process.StartTime));
+    private bool IsOfJob(ProcessEntry process) =>
+        !_strangers.Contains((process.Id, process.StartTime)) && !IsDaemon(process);
 
-    // If the program itself has begun a session, as under setsid, that session is still the job.
-    private bool IsDaemon(ProcessEntry process) =>
-        process.Parent == Environment.ProcessId && process.Session != _session && process.Session != _programId;
+    // If the program itself has begun a session, that session is still the job. So is one whose leader has ended with
+    // the program: su runs its command in a new session, and passes SIGTERM on only to its leader.
+    private bool IsDaemon(ProcessEntry process)
+    {
+        if (process.Parent != Environment.ProcessId || process.Session == _session || process.Session == _programId)
+            return false;
+        return !_sessionsAtStop.Contains(process.Session) || ProcessEntry.Runs(process.Session);
+    }
 
     // .NET reaps the program, and ends this process if somebody else has done that.
     private void ReapAdopted()
@@ -82,6 +119,7 @@ internal sealed class JobProcesses : IDisposable
                 return;
             if (info[idAt] == 0 || info[idAt] == _programId)
                 return;
+            Interlocked.Increment(ref _reaped);
             _ = Libc.WaitForChild(OneChild, info[idAt], info, ExitedNoHang);
         }
     }

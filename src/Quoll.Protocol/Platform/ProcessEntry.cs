@@ -13,12 +13,11 @@ internal sealed record ProcessEntry(int Id, string Name, int Parent, int Session
     /// <summary>False on other systems, and if <c>/proc</c> is missing or has the ids of another namespace.</summary>
     public static bool CanList => OperatingSystem.IsLinux() && Read("/proc/self")?.Id == Environment.ProcessId;
 
-    /// <summary>The processes that run, without zombies.</summary>
-    public static List<ProcessEntry> List() =>
-    [
-        .. Directory.EnumerateDirectories("/proc").Where(folder => char.IsAsciiDigit(Path.GetFileName(folder)[0]))
-            .Select(Read).OfType<ProcessEntry>(),
-    ];
+    /// <summary>The processes that run, without zombies. They are read one by one, from the highest id.</summary>
+    public static IEnumerable<ProcessEntry> Enumerate() => Directory.GetDirectories("/proc")
+        .Where(folder => char.IsAsciiDigit(Path.GetFileName(folder)[0])).Reverse().Select(Read).OfType<ProcessEntry>();
+
+    public static bool Runs(int id) => Read($"/proc/{id}") is not null;
 
     private static ProcessEntry? Read(string folder)
     {

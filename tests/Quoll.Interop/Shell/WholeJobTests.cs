@@ -59,6 +59,36 @@ public sealed class WholeJobTests : IAsyncLifetime
         Assert.False(Runs("w"));
     }
 
+    // Su runs the command of another user in a new session.
+    [Theory]
+    [InlineData("exec su nobody -s /bin/sh -c 'sh worker w; true'")]
+    [InlineData("su nobody -s /bin/sh -c 'sh worker w; true'; true")]
+    public async Task A_worker_under_su_is_no_daemon(string script)
+    {
+        Prerequisites.RequireNamespaces();
+        File.SetUnixFileMode(_files.Path, (UnixFileMode)0b111_111_111);
+        using var holder = Start("lock", script);
+        await holder.ExpectAsync("w runs");
+
+        holder.Terminate();
+
+        await new QuollShell(_server.Address).DoAsync("lock", "/job", "--", "true");
+        Assert.False(Runs("w"));
+    }
+
+    [Fact]
+    public async Task A_job_that_keeps_starting_its_successor_is_stopped()
+    {
+        await File.WriteAllTextAsync(_files.File("chain"), "echo >> steps && exec sh chain &");
+        using var holder = Start("lock", "echo > steps; sh chain; echo held; sleep 600");
+        await holder.ExpectAsync("held");
+        using var next = Start("lock", "before=$(wc -l < steps); sleep 0.3; test $before = $(wc -l < steps)");
+
+        holder.Terminate();
+
+        Assert.Equal(0, await next.EndAsync());
+    }
+
     [Fact]
     public async Task After_SIGTERM_the_next_holder_finds_no_worker()
     {
