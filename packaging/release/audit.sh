@@ -13,8 +13,15 @@ trap 'rm -rf "$work"' EXIT
 } > "$work/shipped.slnx"
 
 # The libraries have other dependencies on .NET 8 and 9, which only their packing restores.
-if ! dotnet restore "$work/shipped.slnx" --force --no-http-cache --verbosity quiet -p:_IsPacking=true \
-  -p:ArtifactsPath="$work" -p:WarningsNotAsErrors= -p:NuGetAudit=true -p:NuGetAuditMode=all -p:NuGetAuditLevel=low; then
+restore=(-p:_IsPacking=true -p:ArtifactsPath="$work" -p:RestoreNoHttpCache=true -p:WarningsNotAsErrors=
+  -p:NuGetAudit=true -p:NuGetAuditMode=all -p:NuGetAuditLevel=low)
+if ! dotnet restore "$work/shipped.slnx" --verbosity quiet "${restore[@]}"; then
   echo "audit.sh: a shipped package has an advisory, or the audit could not run; see NuGet's errors above" >&2
   exit 1
 fi
+
+# NuGet silently skips the audit if no source has advisories, as with many mirrors.
+audited=$(dotnet msbuild src/Quoll.Cli -target:Restore -p:RestoreForce=true "${restore[@]}" \
+  -getProperty:RestoreProjectsAuditedCount)
+[ "$audited" -gt 0 ] ||
+  echo "audit.sh: warning: no package was checked, because no NuGet source has advisories; add one to auditSources" >&2

@@ -24,12 +24,13 @@ internal static class PathCompletion
         var typed = word[..(word.LastIndexOf('/') + 1)];
         var parent = shell.WorkingPath.Resolve(typed switch { "" => ".", "/" => "/", _ => typed[..^1] });
         return ChildrenAsync(shell, context, parent).GetAwaiter().GetResult().Order(StringComparer.Ordinal)
-            .Where(name => shell.WordToComplete is not null || !CanRunCommand(typed + name))
+            .Where(name => shell.WordToComplete is not null || !NeedsQuotes(typed + name))
             .Select(name => new CompletionItem(typed + name, detail: Detail));
     }
 
-    // A script that an earlier version has printed calls the parser's directive, and lets bash expand the answer.
-    private static bool CanRunCommand(string path) => path.AsSpan().ContainsAny("$`(");
+    // A script that an earlier version has printed calls the parser's directive. Bash then expands the answer, and
+    // inserts it without quotes.
+    private static bool NeedsQuotes(string path) => path.AsSpan().ContainsAny(" $`(){}[];&|<>'\"\\!*?");
 
     private static async Task<string[]> ChildrenAsync(ShellContext shell, CompletionContext context, string parent)
     {

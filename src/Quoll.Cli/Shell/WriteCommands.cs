@@ -23,7 +23,8 @@ internal static class WriteCommands
     {
         var (path, stat, file) = (ShellCommands.Path(shell), ShellCommands.StatFlag(), DataFile());
         var data = ShellCommands.Last<string?>("data", "The data; by default standard input.");
-        var acl = ShellCommands.Last<string?>("acl", "ACL entries, if the znode is new. An existing ACL stays.");
+        var acl = ShellCommands.Value<string?>(
+            "--acl", "The ACL of a new znode, such as world:anyone:r,auth::cdrwa. An existing ACL stays.", "entries");
         var help = "Store data in a znode; create the znode and its parents if they are missing.\n"
             + "quoll put /app/config on";
         return shell.Define("put", help, async invocation =>
@@ -35,7 +36,7 @@ internal static class WriteCommands
             // In a job without input, "put /a $UNSET" must not erase the data.
             if (bytes is null || (bytes is [] && (isPiped || text == "-")))
                 throw new UsageException($"{MissingData} To store empty data, pass '' or use --file.");
-            var entries = invocation.Get(acl!) is { } given ? AclText.Parse(given) : null;
+            var entries = invocation.Get(acl) is { } given ? AclText.Parse(given) : null;
             var client = await invocation.ConnectAsync();
             ShowStat(invocation, await client.PutAsync(invocation.Get(path), bytes, entries, invocation.Stop), stat);
         }, path, data, acl, stat, file);
@@ -166,18 +167,19 @@ internal static class WriteCommands
             var before = isEmptyInput ? await Copying.FindAsync(client, at, invocation.Stop) : null;
             ShowStat(invocation, await client.SetAsync(at, bytes, invocation.Get(version), invocation.Stop), stat);
             if (before is { Stat: null or { DataLength: > 0 } })
-                invocation.Console.Note(ErasedWarning(at, before.Stat));
+                invocation.Console.Note(ErasedWarning(client, at, before.Stat));
         }, path, data, stat, version, base64, file);
     }
 
     // The stat is unknown if the caller may write the znode, but not read it.
-    private static string ErasedWarning(string path, Stat? before)
+    private static string ErasedWarning(ZooKeeperClient client, string path, Stat? before)
     {
         var quoted = ShellQuote.Quote(path);
-        var wayBack = before is { } stat
-            ? $"To read its former data, run this on a server's machine: quoll get {quoted} --at 0x{stat.Mzxid:x}"
-            : $"To find its former data, run this on a server's machine: quoll history {quoted}";
-        return $"Warning: standard input was empty, so {path} is now empty. quoll put refuses empty input.\n{wayBack}";
+        var command = before is { } stat ? $"get {quoted} --at 0x{stat.Mzxid:x}" : $"history {quoted}";
+        var root = client.Root.Length == 0 ? "" : $" --server {ShellQuote.Quote(client.Options.ConnectionString)}";
+        return $"Warning: standard input was empty, so {path} is now empty. quoll put refuses empty input.\n"
+            + "To find its former data, run this on a server's machine, and add --data with that server's zoo.cfg: "
+            + $"quoll {command}{root}";
     }
 
     private static Command Multi(ShellContext shell)

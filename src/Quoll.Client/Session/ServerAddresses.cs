@@ -22,7 +22,8 @@ internal sealed record ServerAddresses(IReadOnlyList<ServerAddress> Servers, str
         get
         {
             var meant = Root.Split(',')[0].TrimEnd('/');
-            var entries = Root.Split(',').Skip(1).Select(entry => entry.Trim().TrimEnd('/')).ToList();
+            var entries = Root.TrimEnd(',', ' ').Split(',').Skip(1)
+                .Select(entry => entry.Trim().TrimEnd('/')).ToList();
             if (meant.Length == 0 || entries.Count == 0 || !entries[^1].EndsWith(meant, StringComparison.Ordinal))
                 return null;
             var others = entries.ConvertAll(

@@ -63,14 +63,13 @@ public sealed class OddNameTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_script_of_an_earlier_version_completes_only_names_that_it_cannot_run()
+    public async Task The_script_of_an_earlier_version_completes_only_names_that_need_no_quotes()
     {
         const string Line = "quoll ls /all/";
 
         var offered = await new QuollShell(_server.Address).DoAsync($"[suggest:{Line.Length}]", Line);
 
-        Assert.Contains("/all/two words", offered);
-        Assert.DoesNotContain(offered, name => name.AsSpan().ContainsAny("$`("));
+        Assert.Equal([$"/all/{Names[^1]}"], offered);
     }
 
     [Fact]

@@ -13,7 +13,7 @@ public sealed class PutCommandTests
     {
         await using var server = await ServerProcess.StartAsync(kind);
 
-        Assert.Equal("one\n", Run(server, "quoll put /a/b one world:anyone:rw && quoll get /a/b; echo").Output);
+        Assert.Equal("one\n", Run(server, "quoll put /a/b one --acl world:anyone:rw && quoll get /a/b; echo").Output);
         Assert.Equal("two\n", Run(server, "echo two | quoll put /a/b && quoll get /a/b").Output);
         Assert.Contains(": rw", Run(server, "quoll getAcl /a/b").Output);
         foreach (var line in (string[])["quoll put /a/b $UNSET < /dev/null", "true | quoll put /a/b -"])
@@ -22,18 +22,21 @@ public sealed class PutCommandTests
             Assert.Equal("", Run(server, $"quoll put /a/b x && {line} && quoll get /a/b").Success().Output);
     }
 
-    [Fact]
-    public async Task Set_stores_empty_input_and_names_a_way_back_that_works()
+    [Theory]
+    [InlineData("")]
+    [InlineData("/root")]
+    public async Task Set_stores_empty_input_and_names_a_way_back_that_works(string root)
     {
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
-        const string Erase = "quoll set '/a $(b)' < /dev/null";
+        var znode = $"'/a $(b)' --server {server.Address}{root}";
+        var erase = $"quoll set {znode} < /dev/null";
 
-        var warning = Run(server, $"quoll put '/a $(b)' db1 && {Erase}").Success().Errors;
+        var warning = Run(server, $"quoll put {znode} db1 && {erase}").Success().Errors;
 
         var wayBack = Regex.Match(warning, "quoll get .*").Value;
-        Assert.Equal("", Run(server, "quoll get '/a $(b)'").Success().Output);
+        Assert.Equal("", Run(server, $"quoll get {znode}").Success().Output);
         Assert.Equal("db1", Run(server, $"{wayBack} --data {server.ConfigFile}").Success().Output);
-        Assert.Equal("", Run(server, Erase).Success().Errors);
+        Assert.Equal("", Run(server, erase).Success().Errors);
     }
 
     [Fact]

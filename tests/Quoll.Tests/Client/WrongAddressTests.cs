@@ -26,6 +26,7 @@ public sealed class WrongAddressTests : IDisposable
     [InlineData("zk1:2181/shop,zk2:2181/shop", "zk1:2181,zk2:2181/shop")]
     [InlineData("zk1/a/b/, zk2/a/b/, [::1]:2182/a/b/", "zk1:2181,zk2,[::1]:2182/a/b")]
     [InlineData("zk1,zk2/shop,zk3,zk4/shop", "zk1:2181,zk2:2181,zk3,zk4/shop")]
+    [InlineData("zk1/shop,zk2/shop,", "zk1:2181,zk2/shop")]
     [InlineData("zk1,zk2/shop", null)]
     [InlineData("zk1/a,b", null)]
     [InlineData("zk1/a,b/c", null)]
