@@ -276,6 +276,12 @@ public enum NoticeKind
 
     /// <summary><c>inheritAcls</c> has refused a create, because the znode in the text is or would be open.</summary>
     NoAclToInherit,
+
+    /// <summary>A session has opened the closed znode in the text, below a path of <c>inheritAcls</c>.</summary>
+    AclOpened,
+
+    /// <summary><c>inheritAcls.refuseOpening</c> has refused that.</summary>
+    AclOpeningRefused,
 }
 
 /// <summary>A state change for the host to log.</summary>

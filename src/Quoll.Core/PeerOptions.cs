@@ -25,6 +25,7 @@ public sealed record PeerOptions
     private RateLimitOptions _rateLimit;
     private SaslOptions _sasl = new();
     private AclInheritance? _inheritAcls;
+    private bool _refusesOpening;
 
     /// <summary>The seed of all random numbers in the peer.</summary>
     public ulong Seed { get; init; } = 1;
@@ -132,6 +133,9 @@ public sealed record PeerOptions
     /// <summary>The subtrees in which ACLs are inherited (<c>inheritAcls</c>); null for none.</summary>
     internal AclInheritance? InheritAcls { get => _inheritAcls; init => _inheritAcls = value; }
 
+    /// <summary>There, only the superuser may open a closed ACL (<c>inheritAcls.refuseOpening</c>).</summary>
+    internal bool RefusesOpening { get => _refusesOpening; init => _refusesOpening = value; }
+
     public bool EnforceQuota { get; init; }
 
     /// <summary><c>super:&lt;base64&gt;</c>: the digest identity that may do everything; null for none.</summary>
@@ -205,5 +209,6 @@ public sealed record PeerOptions
         _rateLimit = next.RateLimit;
         _sasl = next.Sasl;
         _inheritAcls = next.InheritAcls;
+        _refusesOpening = next.RefusesOpening;
     }
 }

@@ -40,18 +40,33 @@ internal static class AccessCommands
                 return;
             }
 
-            await foreach (var visited in Subtree.WalkAsync(client, at, SubtreeParts.None, invocation.Stop))
-            {
-                try
-                {
-                    await client.SetAclAsync(visited.Path, entries, invocation.Get(version), invocation.Stop);
-                }
-                catch (NoNodeException) when (visited.Depth > 0)
-                {
-                    invocation.Console.Note($"Skipped {visited.Path}, which was deleted while this command ran.");
-                }
-            }
+            await SetRecursivelyAsync(invocation, client, at, entries, invocation.Get(version));
         }, path, acl, stat, version, recursive);
+    }
+
+    private static async Task SetRecursivelyAsync(
+        Invocation invocation, ZooKeeperClient client, string root, IReadOnlyList<AclEntry> entries, int version)
+    {
+        // The caller cannot know the version of a znode that is created meanwhile.
+        var late = new LateChildren(invocation, client, path => SetAsync(path, -1));
+        await foreach (var visited in Subtree.WalkAsync(client, root, SubtreeParts.None, invocation.Stop))
+        {
+            if (await SetAsync(visited.Path, version) is { } stat)
+                await late.ChangeAsync(visited.Path, visited.Stat.Pzxid, stat);
+        }
+
+        async Task<Protocol.Records.Stat?> SetAsync(string path, int expected)
+        {
+            try
+            {
+                return await client.SetAclAsync(path, entries, expected, invocation.Stop);
+            }
+            catch (NoNodeException) when (path != root)
+            {
+                invocation.Console.Note($"Skipped {path}, which was deleted while this command ran.");
+                return null;
+            }
+        }
     }
 
     private static Command AddAuth(ShellContext shell)

@@ -25,7 +25,8 @@ internal static class Errors
                 + "inheritAcls setting: it rejects an open ACL (the default) "
                 + "if the parent has no restricted ACL to inherit. "
                 + "In that case, specify a restricted ACL, "
-                + "or first restrict the parent's ACL with setAcl.",
+                + "or first restrict the parent's ACL with setAcl. "
+                + "With inheritAcls.refuseOpening, only the superuser may open a restricted ACL.",
             ErrorCode.NotEmpty => "deleteall removes a znode with all below it.",
             ErrorCode.BadVersion => "The znode has a different version: read it again, or omit the version.",
             ErrorCode.QuotaExceeded => "This write would exceed a hard quota. To see the limits, run listquota.",

@@ -58,7 +58,7 @@ internal static class MoveAclCommand
 
     private sealed class Run(Invocation invocation, ZooKeeperClient client, AclMove move)
     {
-        private readonly List<(string Path, int Depth)> _found = [];
+        private readonly List<(string Path, int Depth, long? Pzxid)> _found = [];
         private int _changed;
 
         public int Found => _found.Count;
@@ -79,7 +79,7 @@ internal static class MoveAclCommand
                     Fail($"{visited.Path}: you do not have permission to list its children.");
                 if (Next(visited.Path, visited.Acl) is not { } after)
                     continue;
-                _found.Add((visited.Path, visited.Depth));
+                _found.Add((visited.Path, visited.Depth, visited.IsListRefused ? null : visited.Stat.Pzxid));
                 Show(visited.Path, visited.Acl, after);
             }
         }
@@ -92,12 +92,13 @@ internal static class MoveAclCommand
         {
             if (Found > 0)
                 invocation.Confirm($"Change {Plural.Of(Found, "ACL")}?");
+            var late = new LateChildren(invocation, client, ChangeAsync);
             foreach (var level in _found.GroupBy(each => each.Depth).OrderByDescending(level => level.Key))
             {
                 var writes = new OrderedWrites();
-                foreach (var (path, _) in level)
+                foreach (var (path, _, listed) in level)
                 {
-                    await writes.AddAsync(ChangeAsync(path));
+                    await writes.AddAsync(ChangeWithLateChildrenAsync(path, listed));
                     invocation.Console.Progress($"{_changed} of {Found} ACLs changed");
                 }
 
@@ -105,10 +106,17 @@ internal static class MoveAclCommand
             }
 
             invocation.Console.Note($"{Plural.Of(_changed, "ACL was", "ACLs were")} changed.");
+
+            // Without the permission to list the children, the znode was seen to have none, or the command has failed.
+            async Task ChangeWithLateChildrenAsync(string path, long? listed)
+            {
+                if (await ChangeAsync(path) is { } stat)
+                    await late.ChangeAsync(path, listed ?? stat.Czxid, stat);
+            }
         }
 
         // Reads the ACL again, because the user may have taken long to confirm.
-        private async Task ChangeAsync(string path)
+        private async Task<Protocol.Records.Stat?> ChangeAsync(string path)
         {
             while (true)
             {
@@ -116,10 +124,10 @@ internal static class MoveAclCommand
                 {
                     var acl = await client.GetAclAsync(path, invocation.Stop);
                     if (Next(path, acl.Entries) is not { } after)
-                        return;
-                    await client.SetAclAsync(path, after, acl.Stat.Aversion, invocation.Stop);
+                        return null;
+                    var stat = await client.SetAclAsync(path, after, acl.Stat.Aversion, invocation.Stop);
                     Interlocked.Increment(ref _changed);
-                    return;
+                    return stat;
                 }
                 catch (BadVersionException)
                 {
@@ -127,12 +135,12 @@ internal static class MoveAclCommand
                 }
                 catch (NoNodeException)
                 {
-                    return;
+                    return null;
                 }
                 catch (NoAuthException)
                 {
                     Fail($"{path}: you do not have permission to change its ACL.");
-                    return;
+                    return null;
                 }
                 catch (ZooKeeperException e) when (e.Error == ErrorCode.InvalidAcl)
                 {

@@ -8,6 +8,7 @@ namespace Quoll.Core.Access;
 internal sealed class AclInheritance
 {
     public const string Key = "inheritAcls";
+    public const string RefusalKey = "inheritAcls.refuseOpening";
     public const string Expected = "paths such as /app,/other, without a final slash, blanks, quotes or any of ;#*$";
 
     private const Permissions Changes = Permissions.All & ~Permissions.Read;
@@ -49,6 +50,9 @@ internal sealed class AclInheritance
         ? [.. acl.TakeWhile(entry => entry != TemporaryMark).Where(entry => !IsTemporary(entry))]
         : acl;
 
+    /// <summary>True if a closed ACL becomes an open one. The temporary entries of a copy do not count.</summary>
+    public static bool Opens(AclRow[] before, AclRow[] after) => !StaysOpen(before) && StaysOpen(after);
+
     /// <summary>The highest root that is this path or above it; null if there is none.</summary>
     public string? RootOf(ReadOnlySpan<byte> path)
     {
@@ -67,6 +71,10 @@ internal sealed class AclInheritance
     // A znode's name may have these characters, but here they are more likely a wrong separator, comment or pattern.
     private static bool IsValidRoot(string path) =>
         ZnodePath.IsValid(Encoding.UTF8.GetBytes(path)) && !path.Any(" \"';#*$".Contains);
+
+    // An ACL that has only temporary entries is not an empty one.
+    private static bool StaysOpen(AclRow[] acl) =>
+        acl.Length == 0 || (Lasting(acl) is [_, ..] lasting && IsOpen(lasting));
 
     private static bool IsWithin(ReadOnlySpan<byte> path, ReadOnlySpan<byte> root) =>
         path.StartsWith(root) && (path.Length == root.Length || path[root.Length] == '/');

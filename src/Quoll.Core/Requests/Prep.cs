@@ -28,6 +28,7 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
     private readonly PeerOptions _options = database.Options;
     private readonly LaneBuffer _txn = new();
     private readonly CreatePrep _create = new(database, access, pending, notices);
+    private readonly HashSet<(string Root, NoticeKind Kind)> _loggedOpenings = [];
     private WriteContext _context;
 
     /// <summary>Makes new ensemble configurations; null for a standalone server.</summary>
@@ -341,6 +342,8 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
             return ErrorCode.NoAuth;
         if (request.Version != -1 && request.Version != node.Stat.Aversion)
             return ErrorCode.BadVersion;
+        if (_options.InheritAcls is { } inheritance && RefusesOpening(inheritance, path, node.Acl, acl))
+            return ErrorCode.InvalidAcl;
         var version = unchecked(node.Stat.Aversion + 1);
         _txn.WriteRecord(new SetAclTxn(path, database.Tree.Acls[acl].Vector, version));
         if (_txn.Length + DigestLength > _options.MaxTxn)
@@ -349,6 +352,20 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
         node.Acl = acl;
         pending.Put(path, _context.Zxid, node);
         return ErrorCode.Ok;
+    }
+
+    // Some applications reset the ACLs of their znodes at each start, which would undo the inheritance.
+    private bool RefusesOpening(AclInheritance rule, ReadOnlySpan<byte> path, int before, int after)
+    {
+        var acls = database.Tree.Acls;
+        if (rule.RootOf(path) is not { } root || !AclInheritance.Opens(acls[before].Entries, acls[after].Entries))
+            return false;
+        if (Array.Exists(_context.Identities, identity => identity.Scheme == AccessControl.Super))
+            return false;
+        var kind = _options.RefusesOpening ? NoticeKind.AclOpeningRefused : NoticeKind.AclOpened;
+        if (_loggedOpenings.Add((root, kind)))
+            notices.Add(new Notice(kind, _context.SessionId, 0, Encoding.UTF8.GetString(path)));
+        return _options.RefusesOpening;
     }
 
     private ErrorCode PrepareCheck(ref JuteReader reader)

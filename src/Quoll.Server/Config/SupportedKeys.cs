@@ -345,6 +345,9 @@ internal static class SupportedKeys
             .From(QuollOnly).Guard().Reloads()
             .Means("A list of paths. Below them, a znode that a client creates with the open ACL (`world:anyone`) "
                 + "gets its parent's ACL instead. All servers need the same list."),
+        Flag(AclInheritance.RefusalKey, "false", (c, v) => c with { Peer = c.Peer with { RefusesOpening = v } })
+            .From(QuollOnly).Guard().Reloads()
+            .Means("Below the paths of `inheritAcls`, only the superuser may change a restricted ACL to an open one."),
         Flag("enforceQuota", "false", (c, v) => c with { Peer = c.Peer with { EnforceQuota = v } })
             .From(FileOrFlag).Protective().IfEmpty(EmptyValue.False)
             .Means("Refuse changes that exceed a hard quota."),

@@ -30,6 +30,13 @@ internal static class NoticeLog
                 $"inheritAcls: refused to create a znode with an open ACL, because it cannot inherit a restricted ACL "
                 + $"from its parent. First give {text} an ACL that restricts write access, with quoll setAcl -R. "
                 + $"If the path does not exist, create it with such an ACL (logged once for each path in inheritAcls)"),
+            NoticeKind.AclOpened => new(871, Warning,
+                $"inheritAcls: session 0x{id:x} has opened the ACL of {text} to everyone, so creates with an open ACL "
+                + $"fail below it. Configure that application with a restricted ACL, and set "
+                + $"inheritAcls.refuseOpening=true (logged once for each path in inheritAcls)"),
+            NoticeKind.AclOpeningRefused => new(872, Warning,
+                $"inheritAcls.refuseOpening: refused to let session 0x{id:x} open the ACL of {text} to everyone. "
+                + $"Configure that application with a restricted ACL (logged once for each path in inheritAcls)"),
             NoticeKind.QuotaExceeded => new(27, Warning, $"quota exceeded for {text}"),
             NoticeKind.DigestMismatch => new(28, Error,
                 $"the digest of the tree after zxid 0x{id:x} differs from the one recorded in that transaction "

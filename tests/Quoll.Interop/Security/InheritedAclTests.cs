@@ -48,7 +48,8 @@ public sealed class InheritedAclTests
         await using var server = await StartAsync();
         var shell = new QuollShell(server.Address);
         await shell.ScriptAsync("create /apps", "create /apps/a x ip:10.0.0.1:cdrwa", "setAcl / ip:127.0.0.0/8:cdrwa");
-        await File.AppendAllLinesAsync(server.ConfigFile, ["", "inheritAcls=/apps/a"]);
+        await File.AppendAllLinesAsync(
+            server.ConfigFile, ["", "inheritAcls=/apps/a", "inheritAcls.refuseOpening=true"]);
         await AssertSaysAsync(shell, $"doctor {server.ConfigFile}", 0, "warning  inheritAcls=/apps/a is configured");
 
         await ReloadAsync(server);
