@@ -29,6 +29,7 @@ tests:
       - { series: max_file_descriptor_count, values: -1x60 100x130 }
       - { series: open_file_descriptor_count, values: 80x120 81x70 }
       - { series: client_certificate_days_left, values: 14x120 13x70 }
+      - { series: connected_certificate_days_left, values: 14x120 13x70 }
       - { series: quoll_backup_age_seconds, values: 93600x120 93601x70 }
     promql_expr_test:
       - expr: count_over_time(ALERTS[2h])
@@ -56,4 +57,5 @@ tests:
           - { labels: '{alertname="NoStableLeader"}', value: 1 }
           - { labels: '{alertname="FilesRunOut"}', value: 1 }
           - { labels: '{alertname="CertificateEnds"}', value: 1 }
+          - { labels: '{alertname="ConnectedCertificateEnds"}', value: 1 }
           - { labels: '{alertname="BackupIsOld"}', value: 1 }

@@ -27,6 +27,7 @@ internal sealed class AdminPorts : IAsyncDisposable
         {
             Restart = server.Restart,
             Metrics = network.Metrics,
+            Connected = certificates.Connected,
         };
         var settings = subject.Configuration().Admin;
         _snapshot = new SnapshotCommand(subject);
@@ -62,7 +63,7 @@ internal sealed class AdminPorts : IAsyncDisposable
         _sender = OtlpStart.StartSender(subject, logger);
 
         HttpsLayer? HttpsOf(string name, HttpSettings port) => port.Tls is not null
-            ? new HttpsLayer(certificates.Of(name)!, port.AllowsPlain, refusals)
+            ? new HttpsLayer(certificates.Of(name)!, port.AllowsPlain, refusals, certificates.Connected)
             { OfClients = certificates.ForClients }
             : null;
     }

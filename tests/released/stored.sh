@@ -164,6 +164,15 @@ check_init() {
   as_client secure/clients/app create /app/new
   as_client secure/clients/billing whoami | grep CN=billing
   crash
+
+  # Such a folder would not install the list of revoked certificates. The command prints the steps that change that.
+  if "$quoll" init secure --revoke app 2> steps; then echo "--revoke has no effect, but succeeded" >> log; return 1; fi
+  grep '^  ' steps | sh -e
+  "$quoll" init secure --revoke app
+  start_secure
+  as_client secure/clients/app create /app/revoked
+  if as_client released-app health; then echo "the revoked key is accepted" >> log; return 1; fi
+  crash
 }
 
 closed_tree() { printf '%s\n' '{"path":"","data":"","acl":"world:anyone:r"}' '{"path":"/child","data":""}'; }

@@ -2,11 +2,13 @@ using Quoll.Admin.Http;
 using Quoll.Admin.Shapes;
 using Quoll.Core;
 using Quoll.Core.Access;
+using Quoll.Protocol;
 using Quoll.Server.Loop;
 using Quoll.Server.Status;
 using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
+using Member = Quoll.Core.Quorum.Member;
 
 namespace Quoll.Admin.Api;
 
@@ -21,11 +23,21 @@ internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
         get
         {
             var config = subject.Configuration();
-            return OtherServers.AddressesIn(config)?.Of(config.Quorum.Self) ?? $"localhost:{subject.Bound()[0].Port}";
+            if (OtherServers.AddressesIn(config)?.Of(config.Quorum.Self) is { } address)
+                return address;
+
+            // A member that has only a TLS port still has a host.
+            var host = config is { Quorum.HasOthers: true, Listen.Port: null }
+                ? config.Quorum.Self.Addresses[0].Host
+                : null;
+            var name = host is null || HostAddresses.IsWildcard(host) ? "localhost" : Member.InBrackets(host);
+            return $"{name}:{subject.Bound()[0].Port}";
         }
     }
 
     private SecretReport Secret => SecretReport.Of(subject.Configuration().Peer.SessionSecret);
+
+    private RevokedReport Revoked => RevokedReport.Of(subject.Connected.Revoked);
 
     /// <summary>Returns null for a standalone server.</summary>
     public async Task<MemberReport?> ReportMemberAsync()
@@ -33,7 +45,7 @@ internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
         if (subject.Configuration().Quorum is not { Ensemble: { } ensemble } own)
             return null;
         var broken = await subject.Loop.AskAsync(peer => BrokenLinksOf(peer.Introspection));
-        return new MemberReport(own.ServerId, $"{ensemble}", Secret, broken);
+        return new MemberReport(own.ServerId, $"{ensemble}", Secret, broken, Revoked);
     }
 
     public async Task<OverviewAnswer> ReadAsync(ProvedIdentity[] identities, CancellationToken stop)
@@ -80,7 +92,9 @@ internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
             Waits = _recent.WaitsOf("", waited, PeerLoop.WallClock),
         };
         long[] learners = status.Leader is { } leader ? [.. leader.Followers, .. leader.Observers] : [];
-        return new OwnReport(server.With(numbers), ensemble?.ToString(), learners, numbers.All, ofTree, Secret, broken);
+        return new OwnReport(
+            server.With(numbers), ensemble?.ToString(), learners, numbers.All, ofTree, Secret, broken, Revoked,
+            [.. SetupAdvice.OfKeys(config)]);
     }
 
     private static BrokenLink[] BrokenLinksOf(Introspection about) =>

@@ -3,6 +3,7 @@ using Quoll.Server.Config;
 using Quoll.Server.Files;
 using Quoll.Server.Loop;
 using Quoll.Server.Status;
+using Quoll.Server.Tls;
 
 namespace Quoll.Admin.Http;
 
@@ -15,4 +16,6 @@ internal sealed record AdminSubject(
     public required Action Restart { get; init; }
 
     public required ServerMetrics Metrics { get; init; }
+
+    public required ConnectedCertificates Connected { get; init; }
 }

@@ -14,7 +14,9 @@ internal sealed record HttpsConnection(string? Subject);
 /// <param name="security">The port's certificates.</param>
 /// <param name="allowsPlain">The port also answers without TLS.</param>
 /// <param name="refusals">Logs refused connections.</param>
-internal sealed class HttpsLayer(ConnectionSecurity security, bool allowsPlain, RefusalLog refusals)
+/// <param name="connected">Rejects revoked certificates.</param>
+internal sealed class HttpsLayer(
+    ConnectionSecurity security, bool allowsPlain, RefusalLog refusals, ConnectedCertificates connected)
 {
     private static readonly byte[] NoPlainText =
         "HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: 29\r\n\r\nThis port speaks only HTTPS.\n"u8.ToArray();
@@ -59,6 +61,7 @@ internal sealed class HttpsLayer(ConnectionSecurity security, bool allowsPlain, 
     private async Task ServeSecureAsync(ConnectionContext plain, string address, ConnectionDelegate http)
     {
         await using var connection = await security.AcceptAsync(plain, keepsPath: true);
+        using var counted = connected.Admit(connection);
         var isUser = connection.Subject is not null && (OfClients is null || await OfClients.AcceptsAsync(connection, address));
         connection.Features.Set(new HttpsConnection(isUser ? connection.Subject : null));
         await http(connection);

@@ -1,4 +1,5 @@
 using Quoll.Core.Quorum;
+using Quoll.Protocol;
 using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
@@ -28,6 +29,29 @@ internal static class AgreementChecks
             yield return Finding.Ok($"Skipped comparing session secrets for {list}: no fingerprint was reported");
     }
 
+    /// <summary>A revoked key is locked out only if each server rejects it.</summary>
+    public static IEnumerable<Finding> OfRevokedLists(IReadOnlyList<SurveyedServer> servers)
+    {
+        var groups = servers.ToLookup(RevokedOf, server => server.Answer.Name);
+        var known = groups.Select(group => group.Key).OfType<RevokedReport>().ToList();
+        if (known.TrueForAll(list => list == RevokedReport.None))
+            yield break;
+        var lists = string.Join("; ", known.Select(list =>
+            $"{string.Join(", ", groups[list])} ({Plural.Of(list.Subjects, "subject")}, {list.Fingerprint})"));
+        yield return known.Count == 1
+            ? Finding.Ok($"These servers reject the same revoked certificates: {lists}")
+            : Finding.Fault(
+                $"The servers differ in their lists of revoked certificates: {lists}.",
+                "A revoked key may still work on some of them. Give each server the same revokedCertificatesFile, and "
+                + "wait 12 seconds. Apache's servers, and Quoll up to 0.2.1459, ignore that key.");
+        if (groups.Contains(null))
+        {
+            yield return Finding.Warn(
+                $"Cannot check the revoked certificates of {string.Join(", ", groups[null])}.",
+                "Run doctor again when each server answers.");
+        }
+    }
+
     /// <param name="servers">The servers.</param>
     /// <param name="configured">The members in the configuration file; null without one.</param>
     public static IEnumerable<Finding> OfVotes(IReadOnlyList<SurveyedServer> servers, EnsembleConfig? configured)
@@ -55,6 +79,14 @@ internal static class AgreementChecks
                 + $"Observers: {string.Join(", ", observers)}");
         }
     }
+
+    // A server that reports its secret, but no list, is too old to have one.
+    private static RevokedReport? RevokedOf(SurveyedServer server) => server switch
+    {
+        { Revoked: { } list } => list,
+        { Secret: not null } or { Asked: { Serves: true, IsQuoll: false } } => RevokedReport.None,
+        _ => null,
+    };
 
     private static SecretReport? SecretOf(SurveyedServer server) =>
         server.Asked.IsQuoll ? server.Secret : SecretReport.None;

@@ -32,7 +32,9 @@ internal static class ServerChecks
             .. state.Findings.Select(each => Weigh(each.Finding, others.Contains(each.Server))),
             .. state.Servers.Select(WhyUnchecked).OfType<Finding>(),
             .. AgreementChecks.OfSecrets(state.Servers),
+            .. AgreementChecks.OfRevokedLists(state.Servers),
             .. AgreementChecks.OfVotes(state.Servers, configured),
+            .. AdviceOnSetup(state.Servers, config),
             .. survey.Failures.Values.Select(failure => Finding.Warn(failure, "Pass valid credentials with --auth.")),
         ];
         var serving = state.Servers.Select(server => server.Answer)
@@ -48,6 +50,12 @@ internal static class ServerChecks
             findings.Add(Finding.Ok($"{string.Join(", ", names)}: {Summary(findings)}"));
         return findings;
     }
+
+    private static IEnumerable<Finding> AdviceOnSetup(IReadOnlyList<SurveyedServer> servers, ServerConfig? config) =>
+        servers.SelectMany(server => server.Report?.Advice ?? [])
+            .Concat(config is null ? [] : SetupAdvice.OfKeys(config))
+            .Concat(servers.Select(server => SetupAdvice.OfMembers(server.Ensemble)).OfType<Finding>())
+            .Distinct();
 
     private static string Summary(List<Finding> findings) =>
         findings.Exists(finding => finding.What.StartsWith(InheritanceChecks.NotChecked, StringComparison.Ordinal))

@@ -6,9 +6,9 @@ using Quoll.Server.Tls;
 
 namespace Quoll.Cli.Init;
 
-/// <summary>Writes certificates that are missing or have another expiry date, and keeps the operator's own.</summary>
+/// <summary>Writes certificates that are missing, revoked or have another expiry. Keeps the operator's own.</summary>
 internal sealed partial class CertificateFiles(
-    InitFolder folder, EnsembleAuthority authority, DateTimeOffset expires, DateTimeOffset now)
+    InitFolder folder, EnsembleAuthority authority, RevokedList revoked, DateTimeOffset expires, DateTimeOffset now)
 {
     /// <summary>The files that were left alone, each with the reason.</summary>
     public List<string> Kept { get; } = [];
@@ -19,8 +19,9 @@ internal sealed partial class CertificateFiles(
         using var old = LoadOwn(name, owner, () => LoadPem(name));
         if (old is null && folder.Has(name))
             return false;
-        if (old is null || old.NotAfter != expires)
-            folder.Write(name, authority.Issue(owner, expires));
+        var cutoff = revoked.CutoffOf(owner.Subject);
+        if (old is null || old.NotAfter != expires || old.NotBefore < cutoff)
+            folder.Write(name, authority.Issue(owner, cutoff, expires));
 
         using var written = LoadPem(name);
         var trusted = new X509Certificate2Collection();

@@ -15,6 +15,10 @@ internal sealed class EnsembleAuthority(X509Certificate2 own, DateTimeOffset now
     /// <summary>Certificates begin this much earlier, for machines whose clocks are behind.</summary>
     private static readonly TimeSpan ClockSkew = TimeSpan.FromDays(1);
 
+    /// <summary>The start of a certificate that is issued now, unless a cutoff is later.</summary>
+    public static DateTimeOffset StartAt(DateTimeOffset now) =>
+        DateTimeOffset.FromUnixTimeSeconds((now - ClockSkew).ToUnixTimeSeconds());
+
     /// <summary>Writes the files of a new CA, as far as they are missing.</summary>
     public static void Create(InitFolder folder, DateTimeOffset now)
     {
@@ -60,13 +64,14 @@ internal sealed class EnsembleAuthority(X509Certificate2 own, DateTimeOffset now
     }
 
     /// <summary>Returns a new key and its certificate as one text, so that no copy can mix old and new.</summary>
-    public string Issue(CertificateOwner owner, DateTimeOffset expires)
+    public string Issue(CertificateOwner owner, DateTimeOffset? cutoff, DateTimeOffset expires)
     {
         using var key = NewKey();
         var request = new CertificateRequest(owner.Subject, key, HashAlgorithmName.SHA256);
         foreach (var extension in owner.Extensions(request.PublicKey, own))
             request.CertificateExtensions.Add(extension);
-        using var certificate = request.Create(own, now - ClockSkew, expires, RandomNumberGenerator.GetBytes(16));
+        var start = cutoff > StartAt(now) ? cutoff.Value : StartAt(now);
+        using var certificate = request.Create(own, start, expires, RandomNumberGenerator.GetBytes(16));
         return $"{key.ExportPkcs8PrivateKeyPem()}\n{certificate.ExportCertificatePem()}\n";
     }
 

@@ -15,20 +15,25 @@ internal static class InitCommand
         var clients = ShellCommands.Value<string?>(
             "--clients", "Applications to add, separated by commas. Each gets a certificate and a subtree.", "list");
         var renew = new Option<bool>("--renew") { Description = "Issue new certificates for all servers and clients." };
+        var revoke = ShellCommands.Value<string?>(
+            "--revoke", "Lock out the present keys of these clients, and issue new certificates for them.", "list");
         var days = ShellCommands.Value<int?>(
             "--days", "Certificate lifetime in days, for a new ensemble or with --renew; by default 365.", "number");
         const string Help = "Write the configuration and the certificates of an ensemble with mutual TLS.\n"
             + "quoll init prod --servers zk1,zk2,zk3 --clients app\nquoll init prod --clients billing\n"
-            + "quoll init prod --renew";
+            + "quoll init prod --renew\nquoll init prod --revoke app";
         return shell.Define("init", Help, invocation =>
         {
             if (invocation.Get(folder) is "" or ['-', ..])
                 throw new UsageException($"'{invocation.Get(folder)}' is not a known option or a valid folder name.");
             var request = new InitRequest(
                 invocation.Get(servers) is { } hosts ? InitNames.Servers(hosts) : null,
-                InitNames.Applications(invocation.Get(clients)), invocation.Get(renew), invocation.Get(days));
+                InitNames.Applications(invocation.Get(clients)), invocation.Get(renew), invocation.Get(days))
+            {
+                Revoked = invocation.Get(revoke)?.Split(',') ?? [],
+            };
             Run(invocation, new InitFolder(invocation.Get(folder)), request, time.GetUtcNow());
-        }, folder, servers, clients, renew, days);
+        }, folder, servers, clients, renew, revoke, days);
     }
 
     private static void Run(Invocation invocation, InitFolder folder, InitRequest request, DateTimeOffset now)
@@ -36,7 +41,16 @@ internal static class InitCommand
         var console = invocation.Console;
         try
         {
-            var (plan, kept) = new InitWriter(folder, console.Note).Run(request, now, invocation.Stop);
+            var (plan, kept, missing) = new InitWriter(folder, console.Note).Run(request, now, invocation.Stop);
+            if (missing.Count > 0)
+            {
+                kept.ForEach(console.Error);
+                throw new ShellException(
+                    "No key is locked out yet: the servers' folders are older than the list of revoked certificates. "
+                    + "Upgrade Quoll on each server. Then run these commands, and this one again:\n  "
+                    + string.Join("\n  ", missing));
+            }
+
             new InitSteps(folder, plan).After(request).ForEach(console.Line);
             if (request.Servers is { Length: < 3 })
                 console.Note("With fewer than three servers, the ensemble stops serving when one of them fails.");

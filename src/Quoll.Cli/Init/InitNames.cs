@@ -19,6 +19,19 @@ internal static partial class InitNames
 
     public static string[] Applications(string? list) => Distinct([.. (list?.Split(',') ?? []).Select(Application)]);
 
+    /// <exception cref="UsageException">The name cannot be that of a client.</exception>
+    public static void CheckRevocable(string name, string[] servers)
+    {
+        if (servers.Contains(name, StringComparer.OrdinalIgnoreCase) || name.Split('.') is ["server", _])
+        {
+            throw Invalid(name, "is a server. Its key cannot be revoked, because clients would still trust it. "
+                + "Change the CA, as docs/operate/tls.md describes");
+        }
+
+        if (!name.Equals(Admin, StringComparison.OrdinalIgnoreCase))
+            Application(name);
+    }
+
     /// <summary>Case does not count, because the file systems of Windows and macOS ignore it.</summary>
     public static string[] Distinct(string[] names)
     {

@@ -6,7 +6,11 @@ using Quoll.Server.Config;
 namespace Quoll.Cli.Init;
 
 /// <summary>The options of one run of <c>quoll init</c>.</summary>
-internal sealed record InitRequest(string[]? Servers, string[] Applications, bool Renews, int? Days);
+internal sealed record InitRequest(string[]? Servers, string[] Applications, bool Renews, int? Days)
+{
+    /// <summary>The clients whose earlier certificates the servers are to reject.</summary>
+    public string[] Revoked { get; init; } = [];
+}
 
 /// <summary>The names and the expiry date. A run saves them first, so that the next can complete its work.</summary>
 internal sealed record InitPlan(string[] Servers, string[] Applications, DateTimeOffset Expires)
@@ -24,6 +28,10 @@ internal sealed record InitPlan(string[] Servers, string[] Applications, DateTim
 
         """);
 
+    /// <summary>The folder of this client, whose name may be in another case; null if the plan lacks it.</summary>
+    public string? ClientNamed(string name) => Applications.Prepend(InitNames.Admin)
+        .FirstOrDefault(client => client.Equals(name, StringComparison.OrdinalIgnoreCase));
+
     /// <summary>Applies a request to the folder's plan, if there is one. Writes nothing.</summary>
     public static InitPlan For(InitFolder folder, InitRequest request, DateTimeOffset now)
     {
@@ -32,6 +40,10 @@ internal sealed record InitPlan(string[] Servers, string[] Applications, DateTim
             ?? throw new UsageException($"{folder.Root} has no ensemble yet. To create one, use --servers.");
         if (saved is null && request.Renews)
             throw new UsageException($"{folder.Root} has no certificates to renew.");
+        if (saved is null && request.Revoked.Length > 0)
+            throw new UsageException($"{folder.Root} has no certificates to revoke.");
+        foreach (var name in request.Revoked)
+            InitNames.CheckRevocable(name, servers);
         if (request.Servers?.SequenceEqual(servers) == false)
         {
             throw new UsageException(

@@ -20,6 +20,8 @@ internal sealed class InitSteps(InitFolder folder, InitPlan plan)
         var create = request.Applications.Select(name => $"  quoll create /{name} \"\" x509:CN={name}:cdrwa");
         if (request.Renews)
             lines.AddRange(["", "Install the new certificates. No server needs a restart:", .. Install("--renew")]);
+        if (request.Revoked.Length > 0)
+            lines.AddRange(AfterRevoking(request));
         if (request is { Servers: not null, Renews: false })
         {
             lines.AddRange(
@@ -40,6 +42,25 @@ internal sealed class InitSteps(InitFolder folder, InitPlan plan)
 
         if (request.Renews || request.Applications.Length > 0)
             lines.AddRange(["", $"Finally, give each client its own folder from {folder.PathOf("clients")}."]);
+        return lines;
+    }
+
+    private List<string> AfterRevoking(InitRequest request)
+    {
+        List<string> lines = request.Renews ? [] :
+        [
+            "", "The old keys work until each server has the new list. No server needs a restart:",
+            .. Install("--renew"),
+        ];
+        lines.AddRange(["", "After 12 seconds, check that the servers agree:", .. Connect(), "  quoll doctor", ""]);
+        lines.AddRange(request.Revoked.Select(name => plan.ClientNamed(name) switch
+        {
+            null => $"{name} gets no new certificate, because it is not in {InitPlan.FileName}. If you meant another "
+                + $"client, revoke that one: {string.Join(", ", plan.Applications.Prepend(InitNames.Admin))}.",
+            InitNames.Admin => $"Give the operators their new folder, {AdminFolder}. The old key had all permissions, "
+                + "so check the ACLs, for example with quoll export.",
+            var client => $"Give {client} its new folder, {folder.PathOf($"clients/{client}")}.",
+        }));
         return lines;
     }
 

@@ -18,19 +18,23 @@ internal static class InitTemplates
         initLimit=10
         syncLimit=5
 
-        # The members. Each has a TLS port for clients, and no plaintext port.
+        # The members. Curator cannot read an entry with a TLS port, so that port has a key of its own.
         standaloneEnabled=false
         {string.Join('\n', hosts.Select(MemberLine))}
 
-        # Mutual TLS for clients. The owner of the certificate "{InitNames.Admin}" has all permissions.
+        # Mutual TLS for clients, and no plaintext port.
+        # The owner of the certificate "{InitNames.Admin}" has all permissions.
+        secureClientPort={ClientPort}
         ssl.keyStore.location=/etc/quoll/server.pem
         ssl.trustStore.location=/etc/quoll/ca.pem
         ssl.clientAuth=need
         X509AuthenticationProvider.superUser=CN={InitNames.Admin}
+        {RevokedFiles.Setting}
         sessionSecretFile=/etc/quoll/session-secret
 
         # A znode that is created with an open ACL gets its parent's ACL instead. This includes those of quotas.
         inheritAcls=/,/zookeeper,/zookeeper/quota
+        inheritAcls.refuseOpening=true
 
         # Mutual TLS between servers.
         sslQuorum=true
@@ -74,5 +78,5 @@ internal static class InitTemplates
     }
 
     private static string MemberLine(string host, int index) =>
-        $"server.{index + 1}={InitNames.Bracketed(host)}:2888:3888;;{ClientPort}";
+        $"server.{index + 1}={InitNames.Bracketed(host)}:2888:3888";
 }

@@ -3,13 +3,20 @@ using Quoll.Cli.Shell;
 
 namespace Quoll.Cli.Init;
 
-/// <summary>Brings the folder up to its plan. It replaces no file but the plan and its own certificates.</summary>
+/// <param name="Plan">The plan that the folder now has.</param>
+/// <param name="Kept">A message for each certificate file that had to be left alone.</param>
+/// <param name="MissingSteps">Commands without which the servers would not reject the revoked certificates.</param>
+internal sealed record InitResult(InitPlan Plan, List<string> Kept, List<string> MissingSteps);
+
+/// <summary>
+/// Brings the folder up to its plan. It replaces no file but the plan and its own certificates, and extends the lists
+/// of revoked ones.
+/// </summary>
 internal sealed class InitWriter(InitFolder folder, Action<string> note)
 {
     private const string SecretFile = "session-secret";
 
-    /// <summary>Returns the plan, and a message for each certificate file that it had to leave alone.</summary>
-    public (InitPlan Plan, List<string> Kept) Run(InitRequest request, DateTimeOffset now, CancellationToken stop)
+    public InitResult Run(InitRequest request, DateTimeOffset now, CancellationToken stop)
     {
         // A mistake must not even create the folder. Another run may change the plan until we have the lock.
         InitPlan.For(folder, request, now);
@@ -26,13 +33,16 @@ internal sealed class InitWriter(InitFolder folder, Action<string> note)
         authority.CheckValidUntil(plan.Expires);
         var secret = folder.Read(SecretFile);
         folder.Write(InitPlan.FileName, plan.Text);
+        var lists = new RevokedFiles(folder, plan);
+        var revoked = lists.Revoke(Array.ConvertAll(request.Revoked, name => plan.ClientNamed(name) ?? name), now);
 
-        var certificates = new CertificateFiles(folder, authority, plan.Expires, now);
+        var certificates = new CertificateFiles(folder, authority, revoked, plan.Expires, now);
         folder.CreateFolder("servers");
         for (var id = 1; id <= plan.Servers.Length; id++)
         {
             stop.ThrowIfCancellationRequested();
             WriteServer(id, plan.Servers, secret, certificates);
+            lists.Complete($"servers/{InitNames.FolderOf(plan.Servers[id - 1])}/{RevokedFiles.FileName}", revoked);
         }
 
         folder.CreateFolder("clients");
@@ -42,7 +52,7 @@ internal sealed class InitWriter(InitFolder folder, Action<string> note)
             WriteClient(name, certificates);
         }
 
-        return (plan, certificates.Kept);
+        return new InitResult(plan, certificates.Kept, revoked.Names.Count > 0 ? [.. lists.MissingSteps()] : []);
     }
 
     private void CheckIds(string[] hosts)

@@ -4,12 +4,13 @@ set -eu
 usage="Usage: sudo sh install.sh OPTION
   --new      start a server of a new ensemble, or an additional server with a new id
   --replace  start a server in place of a lost machine; it does not vote until it has the data
-  --renew    install only the certificate, without a restart"
+  --renew    install only the certificate and the list of revoked ones, without a restart"
 etc=/etc/quoll
 data=/var/lib/quoll
+list=revoked-certificates
 
 fail() {
-  echo "$*" >&2
+  printf '%s\n' "$*" >&2
   exit 1
 }
 
@@ -20,6 +21,17 @@ put() {
   mv "$etc/$2.new" "$etc/$2"
 }
 
+# The installed lines stay, so that an older copy of this folder cannot admit a revoked key again.
+put_list() {
+  merged=$(mktemp -d)
+  if [ -e $etc/$list ]; then set -- $etc/$list $list; else set -- $list; fi
+  awk '!seen[$0]++' "$@" > "$merged/$list"
+  (cd "$merged" && put 644 $list)
+  rm -r "$merged"
+}
+
+has_revoked_keys() { grep -Eq '^\s*[0-9]' $etc/$list; }
+
 renew() {
   if ! cmp -s myid $data/myid || ! cmp -s session-secret $etc/session-secret; then
     fail "This folder is for another server: its myid or session-secret differs from this machine's."
@@ -29,12 +41,24 @@ renew() {
     *) fail "$etc/ca.pem does not contain this folder's CA, so nothing was changed." \
       "To change the CA, first add this folder's ca.pem to the trust stores of all servers and clients." ;;
   esac
+  put_list
   if cmp -s server.pem $etc/server.pem; then
     echo "This certificate is already installed. For a new one, run quoll init --renew, and copy the folder again."
-    return
+    installed="the list of revoked certificates"
+  else
+    put 640 server.pem
+    installed="the certificate"
   fi
-  put 640 server.pem
-  echo "Installed the certificate. Within 12 seconds, the server uses it, or logs why it cannot."
+  if has_revoked_keys && ! grep -Eq "^\s*revokedCertificatesFile\s*=\s*$etc/$list\s*$" $etc/zoo.cfg; then
+    fail "Installed $installed, but this server still accepts the revoked keys. To change that, run:
+  printf '\\n%s\\n' revokedCertificatesFile=$etc/$list | sudo tee -a $etc/zoo.cfg
+  sudo quoll reload $etc/zoo.cfg"
+  fi
+  if systemctl is-active --quiet quoll; then
+    echo "Installed $installed. Within 12 seconds, the server uses it, or logs why it cannot."
+  else
+    echo "Installed $installed, but the server is not running. To start it, run: systemctl start quoll"
+  fi
 }
 
 has_data_of_member() { [ -e $data/myid ] && [ -e $data/version-2 ]; }
@@ -62,6 +86,7 @@ start() {
   [ "$1" != --new ] || install -m 644 -o quoll -g quoll /dev/null $data/initialize
   for file in ca.pem client.cfg; do put 644 $file; done
   for file in server.pem session-secret; do put 640 $file; done
+  put_list
 
   # Until zoo.cfg is in place, this script can be repeated.
   findings=$(quoll doctor --offline zoo.cfg) || fail "$findings"
@@ -75,9 +100,10 @@ start() {
 case $* in --new | --replace | --renew) ;; *) fail "$usage" ;; esac
 [ "$(id -u)" = 0 ] || fail "$usage"
 getent passwd quoll > /dev/null || fail "Install Quoll's Debian package first."
-quoll init --help > /dev/null 2>&1 || fail "The installed Quoll is too old for these files. Upgrade it first."
+quoll init --help 2> /dev/null | grep -q -e --revoke ||
+  fail "The installed Quoll is too old for these files. Upgrade it first."
 cd -- "$(dirname -- "$0")"
-for file in zoo.cfg myid ca.pem client.cfg server.pem session-secret; do
+for file in zoo.cfg myid ca.pem client.cfg server.pem session-secret $list; do
   [ -s $file ] || fail "$PWD/$file is missing or empty. Copy the whole folder again."
 done
 if [ "$1" = --renew ]; then renew; else start "$1"; fi

@@ -19,7 +19,7 @@ namespace Quoll.Server.Clients;
 /// </summary>
 internal sealed class ClientListener(
     Func<ServerConfig> configuration, PeerLoop loop, FourLetterWords words, ClosedConnections closed,
-    ConnectionSecurity? security)
+    ConnectionSecurity? security, ConnectedCertificates connected)
 {
     /// <summary>The number of connections of each address, and of each owner of a certificate.</summary>
     private readonly ConcurrentDictionary<string, int> _bySource = new();
@@ -156,6 +156,7 @@ internal sealed class ClientListener(
         try
         {
             await using var connection = await SecureAsync(plain);
+            using var counted = connected.Admit(connection);
             memory.Add(size > 0 ? 0 : connection.CostOfCertificates, native: connection.CostOfCertificates);
             connection.CountedBytes = memory.Bytes;
             if (FaultIn(connection, address) is { } fault)

@@ -23,6 +23,7 @@ internal static class ReloadableKeys
             Peer = peer,
             Commands = next.Commands,
             LogLevel = next.LogLevel,
+            Tls = running.Tls with { RevokedFile = next.Tls.RevokedFile },
             Limits = running.Limits with
             {
                 Connections = next.Limits.Connections,

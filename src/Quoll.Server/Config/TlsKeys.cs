@@ -53,6 +53,10 @@ internal static class TlsKeys
             v.Contains('=', StringComparison.Ordinal) ? c with { Peer = c.Peer with { SuperSubject = v } } : null)
             .From(FileOrFlag).Protective().IfEmpty(EmptyValue.Unset).Reloads()
             .Means("The subject of the certificate whose owner has all permissions, written as `whoami` shows it."),
+        FilePath("revokedCertificatesFile", (c, v) => c with { Tls = c.Tls with { RevokedFile = v } })
+            .From(QuollOnly).Guard().Reloads()
+            .Means("A file of subjects and times. The client ports and HTTPS reject a certificate that has a listed "
+                + "subject and begins before that time. `quoll init --revoke` writes it."),
         FilePath("clientConfigurationFile", (c, v) => c with { ClientConfigurationFile = v })
             .From(QuollOnly)
             .Means("The client configuration file that `doctor`, `backup`, `restore` and `undelete` use with this "

@@ -22,6 +22,9 @@ internal sealed record TlsSettings
     /// <summary>The ports for other servers accept plain and TLS connections.</summary>
     public bool FromPeersToo { get; init; }
 
+    /// <summary>The list of revoked certificates, for clients and HTTPS; null if there is none.</summary>
+    public string? RevokedFile { get; init; }
+
     public TlsOptions Clients { get; init; } = new("ssl.");
 
     public TlsOptions Peers { get; init; } = new("ssl.quorum.");

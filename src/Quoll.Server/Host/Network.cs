@@ -59,7 +59,8 @@ internal sealed class Network : IDisposable
             peer.Directory, certificates, () => _loop.SerialPercent, () => _ensemble?.Ports.ConnectionCounts);
         Metrics = new ServerMetrics(context.Current, context.Counters, measured);
         var words = new FourLetterWords(context.Current, context.Counters, peer.Directory, () => EndPoints, Metrics);
-        Clients = new ClientListener(() => context.Config, _loop, words, context.Closed, certificates.ForClients);
+        Clients = new ClientListener(
+            () => context.Config, _loop, words, context.Closed, certificates.ForClients, certificates.Connected);
         _accepted = new AcceptedConnections(OpenFiles.Count().Max, context.Logger);
         var backlog = config.Listen.Backlog is > 0 and var given ? given : DefaultBacklog;
         _open = new ServerPorts(backlog, OnAccepted, context.Refusals.OnAcceptFailed)

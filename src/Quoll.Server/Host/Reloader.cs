@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Quoll.Server.Config;
 using Quoll.Server.Files;
+using Quoll.Server.Tls;
 
 namespace Quoll.Server.Host;
 
@@ -74,7 +75,9 @@ internal sealed class Reloader(ConfigSource source, ServerConfig first, Func<boo
         try
         {
             var read = await source.ReadAgainAsync(() => Task.Delay(ForWriters, stop));
-            return (read, ReloadPlan.Of(host.Config, read));
+            var plan = ReloadPlan.Of(host.Config, read);
+            RevokedList.Read(plan?.Next.Tls.RevokedFile);
+            return (read, plan);
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {

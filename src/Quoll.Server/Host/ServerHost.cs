@@ -50,6 +50,7 @@ internal sealed class ServerHost : IAsyncDisposable
     {
         var storage = Config.Storage;
         var closed = await _parts.Peer.ChangeOptionsAsync(PeerSettings.Of(next));
+        closed += _parts.Certificates.Revoked.Reload(next.Tls.RevokedFile);
         _parts.Context.OnReloaded(next);
         if (Config.Storage != storage)
             SchedulePurges();

@@ -353,6 +353,11 @@ internal static class MetricTable
         .. OfCertificate("client", "clients"), .. OfCertificate("quorum", "quorum TLS"),
         .. OfCertificate("admin", "the admin server"), .. OfCertificate("metrics", "metrics"),
         HostRow.Gauge(
+            "connected_certificate_days_left", "days",
+            "Time until the first certificate expires with which a client is connected, of those issued for at least "
+            + "30 days.",
+            s => s.Parts.Certificates.DaysLeftOfConnected),
+        HostRow.Gauge(
             "peer_connections_with_tls", "",
             "TLS connections with other servers. Present only if quorum TLS is configured.",
             s => s.Parts.PeerConnections()?.WithTls),

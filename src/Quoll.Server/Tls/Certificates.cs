@@ -10,18 +10,23 @@ namespace Quoll.Server.Tls;
 /// </summary>
 internal sealed class Certificates : IDisposable
 {
-    private const int DaysOfWarning = 14;
+    public const int DaysOfWarning = 14;
+
+    private const int MaxNamed = 10;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
     private readonly ILogger _logger;
     private readonly TimeProvider _clock;
     private readonly ITimer _timer;
     private readonly ConcurrentDictionary<string, ConnectionSecurity> _forHttp = [];
     private DateTimeOffset _warned;
+    private DateTimeOffset _warnedOfClients;
 
     /// <exception cref="KeyStoreException">A store can't be used, or no handshake is possible.</exception>
     public Certificates(TlsSettings settings, ILogger logger, TimeProvider clock)
     {
         (_logger, _clock) = (logger, clock);
+        Connected = new ConnectedCertificates(RevokedList.Read(settings.RevokedFile));
+        Revoked = new RevokedFile(settings.RevokedFile, Connected, logger, clock);
         ForClients = settings.ForClients ? Load(settings.Clients) : null;
         ForPeers = settings.ForPeers ? Load(settings.Peers) : null;
         _timer = clock.CreateTimer(_ => Look(), null, Interval, Timeout.InfiniteTimeSpan);
@@ -33,6 +38,13 @@ internal sealed class Certificates : IDisposable
 
     /// <summary>Secures connections between servers; null without TLS.</summary>
     public ConnectionSecurity? ForPeers { get; }
+
+    public ConnectedCertificates Connected { get; }
+
+    public RevokedFile Revoked { get; }
+
+    /// <summary>The days until the first certificate of a connected client expires; null if there is none.</summary>
+    public int? DaysLeftOfConnected => Connected.Expiries() is [var first, ..] ? DaysUntil(first.Ends) : null;
 
     private IEnumerable<ConnectionSecurity> All => new[] { ForClients, ForPeers }.OfType<ConnectionSecurity>().Concat(_forHttp.Values);
 
@@ -53,7 +65,9 @@ internal sealed class Certificates : IDisposable
     public int? DaysLeftOf(string port) => Of(port)?.Stores.Current.Expires is { } expires ? DaysUntil(expires) : null;
 
     /// <summary>1 while a new file of a port is not used, else 0; null if the port has no TLS.</summary>
-    public int? FaultsOf(string port) => Of(port)?.Stores is { } stores ? (stores.Fault is null ? 0 : 1) : null;
+    public int? FaultsOf(string port) => Of(port)?.Stores is { } stores
+        ? Convert.ToInt32(stores.Fault is not null || (port != "quorum" && Revoked.Fault is not null))
+        : null;
 
     public void Dispose() => _timer.Dispose();
 
@@ -95,6 +109,7 @@ internal sealed class Certificates : IDisposable
 
     private void Look()
     {
+        Revoked.Look();
         foreach (var security in All)
         {
             if (!security.Stores.Look())
@@ -106,6 +121,7 @@ internal sealed class Certificates : IDisposable
         }
 
         WarnOfExpiry();
+        WarnOfClients();
 
         // Start the timer only now: while a disk hangs, no further threads must wait for it.
         _timer.Change(Interval, Timeout.InfiniteTimeSpan);
@@ -123,6 +139,19 @@ internal sealed class Certificates : IDisposable
             _warned = _clock.GetUtcNow();
             _logger.CertificateExpires(security.Options.Prefix, expires.ToString("u", CultureInfo.InvariantCulture), DaysUntil(expires));
         }
+    }
+
+    private void WarnOfClients()
+    {
+        if (_clock.GetUtcNow() - _warnedOfClients < TimeSpan.FromDays(1))
+            return;
+        var soon = Connected.Expiries().FindAll(client => DaysUntil(client.Ends) < DaysOfWarning);
+        if (soon.Count == 0)
+            return;
+        _warnedOfClients = _clock.GetUtcNow();
+        var named = soon.Take(MaxNamed).Select(client => $"{client.Subject} ({client.Ends.ToUniversalTime():u})");
+        var more = soon.Count > MaxNamed ? $"; and {soon.Count - MaxNamed} more" : "";
+        _logger.ConnectedCertificatesExpire(string.Join("; ", named) + more);
     }
 
     private int DaysUntil(DateTimeOffset time) => (int)Math.Floor((time - _clock.GetUtcNow()).TotalDays);

@@ -26,4 +26,20 @@ internal static partial class TlsLogMessages
     [LoggerMessage(292, LogLevel.Warning,
         "section {Section} of the JAAS file: a trial login with these credentials failed: {Reason}")]
     public static partial void TrialLoginFailed(this ILogger logger, string section, string reason);
+
+    [LoggerMessage(873, LogLevel.Information,
+        "revokedCertificatesFile has changed. Listed subjects: {Count}; closed connections: {Closed} ({Subjects})")]
+    public static partial void RevokedListChanged(this ILogger logger, int count, int closed, string subjects);
+
+    [LoggerMessage(874, LogLevel.Warning,
+        "revokedCertificatesFile has lost {Count} of its lines, so these certificates are accepted again: {Lines}")]
+    public static partial void RevokedLinesDropped(this ILogger logger, int count, string lines);
+
+    [LoggerMessage(875, LogLevel.Error, "{Fault}. The server continues with its current list")]
+    public static partial void RevokedListNotUsed(this ILogger logger, string fault);
+
+    [LoggerMessage(876, LogLevel.Warning,
+        "clients are connected with certificates that expire within 14 days: {Subjects}. Renew them, and reconnect "
+        + "those clients")]
+    public static partial void ConnectedCertificatesExpire(this ILogger logger, string subjects);
 }

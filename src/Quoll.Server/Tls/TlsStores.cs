@@ -6,7 +6,7 @@ namespace Quoll.Server.Tls;
 internal sealed class TlsStores
 {
     // A file that was written just now may be incomplete. The next look takes it, so this delays a replacement by 2 seconds at most.
-    private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(2);
 
     private readonly StoreSettings _settings;
     private readonly TimeProvider _clock;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Quoll.Protocol;
+using Quoll.Server.Tls;
 using Quoll.Tools.StatusClient;
 
 namespace Quoll.Tools.Findings;
@@ -11,6 +12,8 @@ internal static class NumberRules
     private const long Megabyte = 1L << 20;
     private const int FewEnded = 10;
     private const long FewZxids = 100_000_000;
+
+    private static readonly string[] TlsPorts = ["client", "quorum", "admin", "metrics"];
 
     /// <summary>Names and limits of <c>mntr</c>, each with what it means.</summary>
     private static readonly Rule[] Rules =
@@ -30,6 +33,9 @@ internal static class NumberRules
         Warn("zk_outstanding_requests", 1000, "{0} requests are outstanding", "quoll top shows the busiest clients."),
         Warn("zk_connection_rejected", 0,
             "refused connections: {0}", "The server's log says why: a limit such as maxClientCnxns, or TLS."),
+        Warn("zk_client_certificate_faults", 0,
+            "it cannot use a new certificate, trust store or list of revoked certificates, and keeps the old one",
+            "The server's log names the file and the reason."),
         Warn("zk_approximate_data_size", 1L << 30, "the znodes hold {0} bytes of data",
             "All znode data is kept in memory. Run quoll du to find the largest subtrees."),
     ];
@@ -72,6 +78,8 @@ internal static class NumberRules
 
         if (JudgeRateLimit(server, known) is { } limited)
             yield return limited;
+        foreach (var expiry in JudgeExpiries(server, known))
+            yield return expiry;
 
         var ended = known[RecentNumbers.EndedSessions];
         if (ended >= FewEnded && ended > known["zk_num_alive_connections"] / 10)
@@ -104,6 +112,31 @@ internal static class NumberRules
                 $"{leader}: the zxid counter overflows after {left} more transactions, which forces a leader election.",
                 "Restart the leader at a quiet time, to hold that election early.")
             : null;
+
+    private static IEnumerable<Finding> JudgeExpiries(string server, MonitorNumbers known)
+    {
+        var own = TlsPorts.Min(port => known[$"zk_{port}_certificate_days_left"]);
+        if (own < Certificates.DaysOfWarning)
+        {
+            yield return Finding.Warn(
+                $"{server}: its certificate, or a CA that it trusts, {Expires(own.Value)}.",
+                "Renew it now: new connections fail after that. For a folder of quoll init, use --renew.");
+        }
+
+        if (known["zk_connected_certificate_days_left"] is < Certificates.DaysOfWarning and var days)
+        {
+            yield return Finding.Warn(
+                $"{server}: a client is connected with a certificate that {Expires(days)}.",
+                "The server's log names the subject. Renew the certificate, and reconnect that client.");
+        }
+    }
+
+    private static string Expires(double days) => days switch
+    {
+        < 0 => "has expired",
+        0 => "expires within a day",
+        _ => $"expires in {Plural.Of((long)days, "day")}",
+    };
 
     private static Rule Fault(string name, long limit, string what, string advice) => new(name, limit, Weight.Fault, what, advice);
 

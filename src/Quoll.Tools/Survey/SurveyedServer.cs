@@ -13,17 +13,22 @@ namespace Quoll.Tools.Survey;
 /// <param name="OfTree">Findings about znodes, which all members share.</param>
 /// <param name="Secret">Null from an older version.</param>
 /// <param name="BrokenLinks">Only the leader knows any. Null from an older version.</param>
+/// <param name="Revoked">Null from an older version.</param>
+/// <param name="Advice">Settings that the operator should add. Null from an older version.</param>
 internal sealed record OwnReport(
     ServerAnswer Server, string? Members, IReadOnlyList<long> Learners, IReadOnlyDictionary<string, double> Numbers,
-    IReadOnlyList<Finding> OfTree, SecretReport? Secret = null, IReadOnlyList<BrokenLink>? BrokenLinks = null);
+    IReadOnlyList<Finding> OfTree, SecretReport? Secret = null, IReadOnlyList<BrokenLink>? BrokenLinks = null,
+    RevokedReport? Revoked = null, IReadOnlyList<Finding>? Advice = null);
 
 /// <summary>A member's answer to <c>view member</c>, for all who may read the ensemble configuration.</summary>
 /// <param name="Id">Null if it is unknown.</param>
 /// <param name="Members">Its ensemble configuration.</param>
 /// <param name="Secret">Null if it is unknown.</param>
 /// <param name="BrokenLinks">Only the leader knows any. Null from an older version.</param>
+/// <param name="Revoked">Null from an older version.</param>
 internal sealed record MemberReport(
-    long? Id, string Members, SecretReport? Secret = null, IReadOnlyList<BrokenLink>? BrokenLinks = null);
+    long? Id, string Members, SecretReport? Secret = null, IReadOnlyList<BrokenLink>? BrokenLinks = null,
+    RevokedReport? Revoked = null);
 
 /// <summary>All that is known about one server.</summary>
 internal sealed record SurveyedServer(ServerAnswer Answer)
@@ -39,6 +44,9 @@ internal sealed record SurveyedServer(ServerAnswer Answer)
 
     /// <summary>Null if the server has not reported it.</summary>
     public SecretReport? Secret { get; init; }
+
+    /// <summary>Null if the server has not reported it.</summary>
+    public RevokedReport? Revoked { get; init; }
 
     /// <summary>The links between its followers that it has reported as broken.</summary>
     public IReadOnlyList<BrokenLink> BrokenLinks { get; init; } = [];
@@ -59,6 +67,7 @@ internal sealed record SurveyedServer(ServerAnswer Answer)
         Report = report,
         BrokenLinks = report.BrokenLinks ?? [],
         Secret = report.Secret,
+        Revoked = report.Revoked,
         Ensemble = report.Members is { } text ? EnsembleConfig.Parse(text) : null,
         Numbers = new MonitorNumbers(report.Numbers.Select(each => (each.Key, each.Value))),
     };
@@ -77,6 +86,7 @@ internal sealed record SurveyedServer(ServerAnswer Answer)
             Ensemble = EnsembleConfig.Parse(report.Members),
             BrokenLinks = report.BrokenLinks ?? [],
             Secret = report.Secret,
+            Revoked = report.Revoked,
         };
 }
 

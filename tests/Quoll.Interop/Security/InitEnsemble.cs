@@ -14,11 +14,19 @@ internal sealed class InitEnsemble : IAsyncDisposable
 {
     private readonly TempDirectory _home = new();
 
-    public ServerProcess[] Servers { get; } =
-    [
-        .. Enumerable.Range(1, 3).Select(id => new ServerPlace(IPAddress.Parse($"127.0.7.{id}")))
-            .Select(place => ServerProcess.Create(ServerKind.Quoll, place)),
-    ];
+    public InitEnsemble()
+    {
+        var port = LoopbackPorts.Free();
+        Servers =
+        [
+            .. Enumerable.Range(1, 3).Select(id => new ServerPlace(IPAddress.Parse($"127.0.7.{id}")) { Port = port })
+                .Select(place => ServerProcess.Create(ServerKind.Quoll, place)),
+        ];
+    }
+
+    public ServerProcess[] Servers { get; }
+
+    public int ConsolePort { get; } = LoopbackPorts.Free();
 
     public string Addresses => string.Join(',', Servers.Select(server => server.Address));
 
@@ -34,11 +42,12 @@ internal sealed class InitEnsemble : IAsyncDisposable
         foreach (var server in Servers)
         {
             var text = new StringBuilder(await File.ReadAllTextAsync($"{FolderOf(server)}/zoo.cfg"))
-                .Replace("=8080", "=0").Replace("=7000", "=0\nmetricsProvider.httpHost=127.0.0.1")
-                .Replace("0.0.0.0", "127.0.0.1")
+                .Replace("=8080", $"={ConsolePort}").Replace("=7000", "=0\nmetricsProvider.httpHost=127.0.0.1")
+                .Replace("=2281", $"={server.Port}\nsecureClientPortAddress={server.Place.Address}")
+                .Replace("0.0.0.0", $"{server.Place.Address}")
                 .Replace("/etc/quoll", FolderOf(server)).Replace("/var/lib/quoll", server.DataDirectory);
             foreach (var (each, own) in ports)
-                text.Replace($"{each.Place.Address}:2888:3888;;2281", $"{each.Place.Address}:{own};;{each.Address}");
+                text.Replace($"{each.Place.Address}:2888:3888", $"{each.Place.Address}:{own}");
             await File.WriteAllTextAsync(server.ConfigFile, text.ToString());
             File.Copy($"{FolderOf(server)}/myid", $"{server.DataDirectory}/myid");
             await File.WriteAllTextAsync($"{server.DataDirectory}/initialize", "");

@@ -24,7 +24,8 @@ public sealed class InitTests : IDisposable
         var printed = Run(0, First);
 
         Assert.Equal(
-            ["ca.pem", "client.cfg", "install.sh", "myid", "server.pem", "session-secret", "zoo.cfg"],
+            ["ca.pem", "client.cfg", "install.sh", "myid", "revoked-certificates", "server.pem", "session-secret",
+                "zoo.cfg"],
             Directory.GetFiles(At("servers/zk2")).Select(Path.GetFileName).Order());
         Assert.Equal("2\n", File.ReadAllText(At("servers/zk2/myid")));
         Assert.DoesNotContain("KEY", File.ReadAllText(At("servers/zk2/ca.pem")), StringComparison.Ordinal);
@@ -66,7 +67,7 @@ public sealed class InitTests : IDisposable
         Assert.True(Pem("servers/192.0.2.1/server.pem").MatchesHostname("192.0.2.1"));
         Assert.True(Pem("servers/2001_db8__1/server.pem").MatchesHostname("2001:db8::1"));
         Assert.True(Pem($"servers/{name}/server.pem").MatchesHostname(name));
-        Assert.Contains("server.2=[2001:db8::1]:2888:3888;;2281", File.ReadLines(At("servers/192.0.2.1/zoo.cfg")));
+        Assert.Contains("server.2=[2001:db8::1]:2888:3888", File.ReadLines(At("servers/192.0.2.1/zoo.cfg")));
         Assert.Contains(" '[2001:db8::1]:'", printed, StringComparison.Ordinal);
         Run(0, "--renew");
     }
@@ -255,6 +256,73 @@ public sealed class InitTests : IDisposable
         Assert.All(Certificates(), certificate => Assert.True(certificate.NotAfter < _now.AddDays(31)));
     }
 
+    [Theory]
+    [InlineData("app", 0)]
+    [InlineData("APP", 3)]
+    [InlineData("admin", 0)]
+    public void Revoking_rejects_each_earlier_certificate_and_no_later_one(string name, int daysLater)
+    {
+        Run(0, "--servers", "zk1,zk2,zk3", "--clients", "app,other");
+        var file = $"clients/{name.ToLowerInvariant()}/client.pem";
+        var (first, before) = (Pem(file), Contents());
+        _now = _now.AddDays(daysLater);
+
+        Run(0, "--revoke", name);
+        var second = Pem(file);
+        Assert.Equal(["client.p12", "client.pem", "revoked-certificates"], ChangedSince(before));
+        Run(0, "--revoke", name);
+        var third = Pem(file);
+        Run(0, "--renew");
+
+        X509Certificate2[] all = [first, second, third, Pem(file), Pem("clients/other/client.pem")];
+        Assert.Equal([true, true, false, false, false], all.Select(IsRevoked));
+    }
+
+    [Fact]
+    public void A_removed_application_is_locked_out_and_gets_no_certificate()
+    {
+        Run(0, First);
+        var stolen = Pem("clients/app/client.pem");
+        Directory.Delete(At("clients/app"), recursive: true);
+        File.WriteAllText(At("init.cfg"), File.ReadAllText(At("init.cfg")).Replace("clients=app", "clients="));
+
+        Assert.Contains("app gets no new certificate", Run(0, "--revoke", "app"));
+
+        Assert.True(IsRevoked(stolen));
+        Assert.False(Directory.Exists(At("clients/app")));
+        Run(0, "--clients", "app");
+        Assert.False(IsRevoked(Pem("clients/app/client.pem")));
+    }
+
+    [Theory]
+    [InlineData("zk2", "is a server")]
+    [InlineData("server.2", "is a server")]
+    [InlineData("app,../x", "../x")]
+    public void A_server_or_a_bad_name_is_not_revoked(string names, string reason)
+    {
+        Run(0, First);
+        var before = Contents();
+
+        Assert.Contains(reason, Run(2, "--revoke", names));
+
+        Assert.Empty(ChangedSince(before));
+    }
+
+    [Fact]
+    public void A_later_run_completes_an_interrupted_revocation_and_restores_a_lost_list()
+    {
+        Run(0, First);
+        var stolen = Pem("clients/app/client.pem");
+        Directory.CreateDirectory(At("servers/zk2/revoked-certificates.incomplete"));
+        Run(1, "--revoke", "app");
+        Directory.Delete(At("servers/zk2/revoked-certificates.incomplete"));
+        File.Delete(At("revoked-certificates"));
+
+        Run(0);
+
+        Assert.Equal((true, false), (IsRevoked(stolen), IsRevoked(Pem("clients/app/client.pem"))));
+    }
+
     [Fact]
     public void Two_runs_exclude_each_other()
     {
@@ -299,6 +367,11 @@ public sealed class InitTests : IDisposable
         File.WriteAllLines(file, File.ReadAllLines(file).Except([$"{ClientConfiguration.RelativeKey}=true"]));
         Assert.Throws<UsageException>(() => ClientConfiguration.Read(file));
     }
+
+    // Each server's list and the folder's own must agree.
+    private bool IsRevoked(X509Certificate2 certificate) => Files("revoked-certificates")
+        .Select(file => certificate.NotBefore < RevokedList.Read(file).CutoffOf(certificate.Subject))
+        .Distinct().Single();
 
     private string At(string name) => Path.GetFullPath(name, Root);
 

@@ -12,6 +12,7 @@ scene_checklist() {
   run setAcl
   run 'quoll-backup.timer'
   run 'backup verify'
+  cp -r /var/backups/quoll first-backups
   run '--clients billing'
   cp -r prod/clients/admin .
   as_client app quoll create /app/config hello
@@ -34,6 +35,7 @@ scene_checklist() {
   curl --silent http://zk2:7000/metrics | grep -E '^peer_connections_without_tls 0'
   [ "$(stat --format=%U:%G:%a /etc/quoll/{server.pem,session-secret} | uniq)" = root:quoll:640 ]
 
+  lock_out_billing "$install"
   echo '# edited' >> /etc/quoll/zoo.cfg
   run 'prod --renew'
   install_on_all "$install" --renew
@@ -46,6 +48,9 @@ scene_checklist() {
   cmp prod/servers/zk1/server.pem /etc/quoll/server.pem
   grep '# edited' /etc/quoll/zoo.cfg
   replace_lost_machine
+  refuse_stolen_key
+  restore_first_backup
+  refuse_stolen_key
   sudo quoll doctor /etc/quoll/zoo.cfg
 }
 
@@ -54,6 +59,46 @@ install_on_all() {
   local id
   cp -r prod/servers/* .
   for id in 1 2 3; do ssh "zk$id" bash -ec "$(sed "s/zk1/zk$id/g; s/--new/$2/" "$1")"; done
+}
+
+# Usage: lock_out_billing INSTALL_BLOCK
+# Meanwhile, another application writes under a lock, which it would lose with its session.
+lock_out_billing() {
+  cp -r prod/clients/billing prod/clients/stolen
+  cp -r prod/servers/zk1 older-zk1
+  as_client app quoll lock /app/lock -- sh -ec 'until test -e locked-out; do quoll put /app/load x; done' &
+  local writer=$!
+  eventually as_client app quoll get /app/load
+  run '--revoke'
+  install_on_all "$1" --renew
+  for id in 1 2 3; do eventually fails as_client stolen quoll health --server "zk$id:2281"; done
+  touch locked-out
+  wait $writer
+  quoll doctor | shows 'reject the same revoked certificates'
+  sh older-zk1/install.sh --renew
+  systemctl restart quoll
+  serve_securely
+  refuse_stolen_key
+}
+
+refuse_stolen_key() {
+  local id
+  for id in 1 2 3; do
+    as_client billing quoll health --server "zk$id:2281"
+    fails as_client stolen quoll health --server "zk$id:2281"
+  done
+}
+
+# The backup is older than the revocation.
+restore_first_backup() {
+  local id
+  for id in 1 2 3; do ssh "zk$id" systemctl stop quoll; done
+  quoll restore first-backups --to restored
+  for id in 1 2 3; do
+    ssh "zk$id" bash -ec 'rm -r /var/lib/quoll/version-2; cp -r restored/version-2 /var/lib/quoll
+      chown -R quoll: /var/lib/quoll/version-2; systemctl start quoll'
+  done
+  serve_securely
 }
 
 # Usage: as_client NAME COMMAND...

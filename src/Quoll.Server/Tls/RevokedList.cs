@@ -1,0 +1,102 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.RegularExpressions;
+using Quoll.Protocol.Platform;
+
+namespace Quoll.Server.Tls;
+
+/// <summary>A certificate of this subject is rejected if it begins before the cutoff.</summary>
+internal sealed record RevokedName(DateTimeOffset Cutoff, string Subject)
+{
+    public override string ToString() =>
+        string.Create(CultureInfo.InvariantCulture, $"{Cutoff.UtcDateTime:s}Z {Subject}");
+}
+
+/// <summary>
+/// The file of <c>revokedCertificatesFile</c>. It lists names and dates, because a CRL needs serial numbers, which
+/// nobody may have recorded, and expires.
+/// </summary>
+internal sealed partial class RevokedList
+{
+    public const string Key = "revokedCertificatesFile";
+
+    private const int MaxBytes = 4 << 20;
+    private static readonly string[] TimeFormats = ["yyyy-MM-ddTHH:mm:ssZ", "yyyy-MM-ddTHH:mm:sszzz"];
+    private readonly Dictionary<string, RevokedName> _names;
+
+    /// <summary>Of several lines for one subject, the latest cutoff counts.</summary>
+    public RevokedList(IEnumerable<RevokedName> names) => _names = names.GroupBy(name => Comparable(name.Subject))
+        .ToDictionary(same => same.Key, same => same.MaxBy(name => name.Cutoff)!);
+
+    public static RevokedList Empty { get; } = new([]);
+
+    public IReadOnlyCollection<RevokedName> Names => _names.Values;
+
+    /// <summary>The same for lists that reject the same certificates.</summary>
+    public string Fingerprint
+    {
+        get
+        {
+            var lines = _names.Select(each => $"{each.Value with { Subject = each.Key }}\n");
+            var text = string.Concat(lines.Order(StringComparer.Ordinal));
+            return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))[..8];
+        }
+    }
+
+    /// <summary>Reads a file; a null path gives the empty list.</summary>
+    /// <exception cref="KeyStoreException">The file is missing or malformed.</exception>
+    public static RevokedList Read(string? path)
+    {
+        if (path is null)
+            return Empty;
+        try
+        {
+            using var file = SharedFiles.OpenRead(path);
+            if (!file.CanSeek || file.Length > MaxBytes)
+                throw new KeyStoreException($"{Key}: {path}: expected a regular file of at most {MaxBytes >> 20} MB");
+            using var text = new StreamReader(file, new UTF8Encoding(false, throwOnInvalidBytes: true));
+            var lines = text.ReadToEnd().ReplaceLineEndings("\n").Split('\n', StringSplitOptions.TrimEntries);
+            return new RevokedList(
+                from line in lines.Index()
+                where line.Item is not ("" or ['#', ..])
+                select ParseLine(line.Item, $"{path}:{line.Index + 1}"));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or DecoderFallbackException)
+        {
+            var why = e is DecoderFallbackException ? "it is not UTF-8" : e.Message;
+            throw new KeyStoreException($"{Key}: {path}: can't be read: {why}");
+        }
+    }
+
+    /// <summary>Certificates of this subject must not begin before the result; null if it is not listed.</summary>
+    public DateTimeOffset? CutoffOf(string subject) =>
+        _names.Count == 0 ? null : _names.GetValueOrDefault(Comparable(subject))?.Cutoff;
+
+    /// <summary>The lines of this list that the other one lacks, or has with an earlier cutoff.</summary>
+    public List<RevokedName> Beyond(RevokedList other) =>
+        [.. Names.Where(name => !(other.CutoffOf(name.Subject) >= name.Cutoff))];
+
+    private static RevokedName ParseLine(string line, string place)
+    {
+        var match = Line().Match(line);
+        return DateTimeOffset.TryParseExact(
+            match.Groups["time"].Value, TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal,
+            out var cutoff)
+            ? new RevokedName(cutoff, match.Groups["subject"].Value)
+            : throw new KeyStoreException($"{Key}: {place}: expected a time and a subject as whoami shows it, as in "
+                + "2030-01-31T12:00:00Z CN=app,O=Shop. A comment needs a line of its own");
+    }
+
+    // Tools print the parts of a subject in different orders, and with or without spaces. A line that matched nothing
+    // for such a reason would admit the key.
+    private static string Comparable(string subject) => string.Join(',', Part().Matches(subject)
+        .Select(part => string.Join('=', part.Value.Split('=', 2, StringSplitOptions.TrimEntries)).ToUpperInvariant())
+        .Order(StringComparer.Ordinal));
+
+    [GeneratedRegex(@"^(?<time>\S+)\s+(?!.*\s#)(?!(?i:subject)\s*=)(?<subject>[A-Za-z0-9.]+\s*=(\\.|[^""\\])+)$")]
+    private static partial Regex Line();
+
+    [GeneratedRegex(@"(\\.|[^,\\])+")]
+    private static partial Regex Part();
+}
