@@ -14,6 +14,9 @@ Usage:
                       some of those four; with --no-build, they test what the previous run has built
   ./test.sh systems   the program for Windows, arm64 and old processors, in emulators; needs Debian 12 on x64
   ./test.sh apache39  mixed ensembles, data directories and replies beside Apache 3.9.4; also needs micromamba
+  ./test.sh applications
+                      Hadoop's elector, Flink and Spark through failovers, on three servers from "quoll init"; needs
+                      root rights and micromamba
   ./test.sh faults [--minutes N] [--seed N]
                       random faults on real servers, for 10 minutes each among Quoll's, beside the last release, and
                       beside Apache 3.9.4; needs root rights and micromamba
@@ -23,8 +26,9 @@ Usage:
   ./test.sh bench [STEP...]
                       the work for a request against the last release's, and a brief run of each benchmark
   ./test.sh nightly [--minutes N] [--seed N]
-                      systems, apache39, faults, platforms, bench, the manual's builds, an upgrade and ClickHouse;
-                      then 60 minutes of the simulator and the fuzzers, and the memory search; all mutants run meanwhile
+                      systems, apache39, applications, faults, platforms, bench, the manual's builds, an upgrade and
+                      ClickHouse; then 60 minutes of the simulator and the fuzzers, and the memory search; all mutants
+                      run meanwhile
 
 On Debian or Ubuntu, a tier first installs the packages that it needs, without starting or enabling their services.
 The last lines list what was left out. With CI=true, leaving anything out is a failure.
@@ -41,7 +45,7 @@ case " $* " in *" -h "* | *" --help "*) usage; exit 0 ;; esac
 tier=${1:-server}
 [ $# -eq 0 ] || shift
 case $tier in
-  quick | full | systems | apache39) [ $# -eq 0 ] || refuse "the $tier tier takes no arguments" ;;
+  quick | full | systems | apache39 | applications) [ $# -eq 0 ] || refuse "the $tier tier takes no arguments" ;;
   lint | server | compatibility | delivery | --no-build) ;;
   faults | platforms | bench | nightly) ;;
   *) refuse "there is no tier '$tier'" ;;
@@ -54,6 +58,7 @@ case $tier in
   full) . tests/tiers/full.sh lint server compatibility delivery ;;
   systems) . tests/tiers/systems.sh ;;
   apache39) . tests/tiers/apache39.sh ;;
+  applications) . tests/tiers/applications.sh ;;
   faults)
     read_budget 10 "$@"
     . tests/tiers/faults.sh "$seed" $((minutes * 60)) artifacts/faults
