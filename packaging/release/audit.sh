@@ -13,7 +13,7 @@ trap 'rm -rf "$work"' EXIT
 } > "$work/shipped.slnx"
 
 # The libraries have other dependencies on .NET 8 and 9, which only their packing restores.
-restore=(-p:_IsPacking=true -p:ArtifactsPath="$work" -p:RestoreNoHttpCache=true -p:WarningsNotAsErrors=
+restore=(-p:_IsPacking=true -p:ArtifactsPath="$work" -p:RestoreNoHttpCache=true -p:WarningsNotAsErrors=NU1603
   -p:NuGetAudit=true -p:NuGetAuditMode=all -p:NuGetAuditLevel=low)
 if ! dotnet restore "$work/shipped.slnx" --verbosity quiet "${restore[@]}"; then
   echo "audit.sh: a shipped package has an advisory, or the audit could not run; see NuGet's errors above" >&2

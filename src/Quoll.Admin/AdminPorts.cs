@@ -27,7 +27,7 @@ internal sealed class AdminPorts : IAsyncDisposable
         {
             Restart = server.Restart,
             Metrics = network.Metrics,
-            Connected = certificates.Connected,
+            Revoked = certificates.Revoked,
         };
         var settings = subject.Configuration().Admin;
         _snapshot = new SnapshotCommand(subject);

@@ -88,8 +88,9 @@ internal static class CommandWords
         if (unknown is null)
             return null;
         var nearest = Nearest(unknown.Value, command.Options.Where(option => !option.Hidden));
-        return $"{command.Name} has no option {unknown.Value}{(nearest is null ? "" : $"; use {nearest}")}. "
-            + $"To pass {unknown.Value} as data, put -- before it.";
+        var name = unknown.Value.Split('=')[0];   // the value may be a password
+        return $"{command.Name} has no option {name}{(nearest is null ? "" : $"; use {nearest}")}. "
+            + $"To pass {name} as data, put -- before it.";
     }
 
     private static bool IsRefused(ParseResult parsed, Token token) =>

@@ -167,6 +167,7 @@ check_init() {
 
   # Such a folder would not install the list of revoked certificates. The command prints the steps that change that.
   if "$quoll" init secure --revoke app 2> steps; then echo "--revoke has no effect, but succeeded" >> log; return 1; fi
+  "$quoll" init secure --renew --days 30 2>&1 | grep 'Warning: No key is locked out yet'
   grep '^  ' steps | sh -e
   "$quoll" init secure --revoke app
   start_secure

@@ -37,7 +37,8 @@ internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
 
     private SecretReport Secret => SecretReport.Of(subject.Configuration().Peer.SessionSecret);
 
-    private RevokedReport Revoked => RevokedReport.Of(subject.Connected.Revoked);
+    private RevokedReport Revoked =>
+        RevokedReport.Of(subject.Revoked.InForce) with { IsFileUnusable = subject.Revoked.Fault is not null };
 
     /// <summary>Returns null for a standalone server.</summary>
     public async Task<MemberReport?> ReportMemberAsync()

@@ -17,5 +17,5 @@ internal sealed record AdminSubject(
 
     public required ServerMetrics Metrics { get; init; }
 
-    public required ConnectedCertificates Connected { get; init; }
+    public required RevokedFile Revoked { get; init; }
 }

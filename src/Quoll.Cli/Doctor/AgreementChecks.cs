@@ -1,5 +1,4 @@
 using Quoll.Core.Quorum;
-using Quoll.Protocol;
 using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
@@ -32,12 +31,21 @@ internal static class AgreementChecks
     /// <summary>A revoked key is locked out only if each server rejects it.</summary>
     public static IEnumerable<Finding> OfRevokedLists(IReadOnlyList<SurveyedServer> servers)
     {
+        var stale = servers.Where(server => server.Revoked is { IsFileUnusable: true }).ToList();
+        if (stale.Count > 0)
+        {
+            yield return Finding.Fault(
+                $"{string.Join(", ", stale.Select(server => server.Answer.Name))}: revokedCertificatesFile is missing "
+                + "or malformed, so its changes do not apply, and the server could not start again.",
+                "The server's log names the line. Correct the file.");
+            yield break;
+        }
+
         var groups = servers.ToLookup(RevokedOf, server => server.Answer.Name);
         var known = groups.Select(group => group.Key).OfType<RevokedReport>().ToList();
         if (known.TrueForAll(list => list == RevokedReport.None))
             yield break;
-        var lists = string.Join("; ", known.Select(list =>
-            $"{string.Join(", ", groups[list])} ({Plural.Of(list.Subjects, "subject")}, {list.Fingerprint})"));
+        var lists = string.Join("; ", known.Select(list => $"{string.Join(", ", groups[list])} ({list})"));
         yield return known.Count == 1
             ? Finding.Ok($"These servers reject the same revoked certificates: {lists}")
             : Finding.Fault(

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Security.Cryptography;
 using Quoll.Cli.Shell;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Init;
 
@@ -41,17 +42,20 @@ internal static class InitCommand
         var console = invocation.Console;
         try
         {
-            var (plan, kept, missing) = new InitWriter(folder, console.Note).Run(request, now, invocation.Stop);
-            if (missing.Count > 0)
+            var writer = new InitWriter(folder, console.Note);
+            var (plan, revoked, kept, missing) = writer.Run(request, now, invocation.Stop);
+            var unready = "No key is locked out yet: the servers' folders are older than the list of revoked "
+                + "certificates. Upgrade Quoll on each server. Then run these commands, and --revoke again:\n  "
+                + string.Join("\n  ", missing);
+            if (missing.Count > 0 && request.Revoked.Length > 0)
             {
                 kept.ForEach(console.Error);
-                throw new ShellException(
-                    "No key is locked out yet: the servers' folders are older than the list of revoked certificates. "
-                    + "Upgrade Quoll on each server. Then run these commands, and this one again:\n  "
-                    + string.Join("\n  ", missing));
+                throw new ShellException(unready);
             }
 
-            new InitSteps(folder, plan).After(request).ForEach(console.Line);
+            new InitSteps(folder, plan, RevokedReport.Of(revoked)).After(request).ForEach(console.Line);
+            if (missing.Count > 0)
+                console.Note($"Warning: {unready}");
             if (request.Servers is { Length: < 3 })
                 console.Note("With fewer than three servers, the ensemble stops serving when one of them fails.");
             kept.ForEach(console.Error);

@@ -1,10 +1,11 @@
+using Quoll.Tools.Survey;
 using static Quoll.Cli.Init.InitNames;
 using static Quoll.Server.Config.ShellQuote;
 
 namespace Quoll.Cli.Init;
 
 /// <summary>The operator's remaining steps. They follow from the request, so a repeat prints them again.</summary>
-internal sealed class InitSteps(InitFolder folder, InitPlan plan)
+internal sealed class InitSteps(InitFolder folder, InitPlan plan, RevokedReport revoked)
 {
     private static readonly string[] OpenAtFirst = ["/", "/zookeeper", "/zookeeper/quota"];
 
@@ -52,11 +53,12 @@ internal sealed class InitSteps(InitFolder folder, InitPlan plan)
             "", "The old keys work until each server has the new list. No server needs a restart:",
             .. Install("--renew"),
         ];
-        lines.AddRange(["", "After 12 seconds, check that the servers agree:", .. Connect(), "  quoll doctor", ""]);
+        var check = $"After 12 seconds, doctor must report \"{revoked}\" for all servers:";
+        lines.AddRange(["", check, .. Connect(), "  quoll doctor", ""]);
         lines.AddRange(request.Revoked.Select(name => plan.ClientNamed(name) switch
         {
-            null => $"{name} gets no new certificate, because it is not in {InitPlan.FileName}. If you meant another "
-                + $"client, revoke that one: {string.Join(", ", plan.Applications.Prepend(InitNames.Admin))}.",
+            null => $"Warning: {name} gets no new certificate, because it is not in {InitPlan.FileName}. If you meant "
+                + $"another client, revoke that one: {string.Join(", ", plan.Applications.Prepend(InitNames.Admin))}.",
             InitNames.Admin => $"Give the operators their new folder, {AdminFolder}. The old key had all permissions, "
                 + "so check the ACLs, for example with quoll export.",
             var client => $"Give {client} its new folder, {folder.PathOf($"clients/{client}")}.",

@@ -7,8 +7,9 @@ internal static class InitTemplates
 {
     public const int ClientPort = 2281;
     public const int ConsolePort = 8080;
+    public const string Refusal = "inheritAcls.refuseOpening=true";
 
-    public static string ZooCfg(string[] hosts) => $"""
+    public static string ZooCfg(string[] hosts, bool refusesOpening) => $"""
         # An empty data directory means a lost disk, not a new server.
         dataDir=/var/lib/quoll
         db.autocreate=false
@@ -34,7 +35,7 @@ internal static class InitTemplates
 
         # A znode that is created with an open ACL gets its parent's ACL instead. This includes those of quotas.
         inheritAcls=/,/zookeeper,/zookeeper/quota
-        inheritAcls.refuseOpening=true
+        {(refusesOpening ? Refusal : "# Add inheritAcls.refuseOpening on all servers together.")}
 
         # Mutual TLS between servers.
         sslQuorum=true

@@ -1,12 +1,14 @@
 using System.Security.Cryptography;
 using Quoll.Cli.Shell;
+using Quoll.Server.Tls;
 
 namespace Quoll.Cli.Init;
 
 /// <param name="Plan">The plan that the folder now has.</param>
+/// <param name="Revoked">Its list of revoked certificates.</param>
 /// <param name="Kept">A message for each certificate file that had to be left alone.</param>
 /// <param name="MissingSteps">Commands without which the servers would not reject the revoked certificates.</param>
-internal sealed record InitResult(InitPlan Plan, List<string> Kept, List<string> MissingSteps);
+internal sealed record InitResult(InitPlan Plan, RevokedList Revoked, List<string> Kept, List<string> MissingSteps);
 
 /// <summary>
 /// Brings the folder up to its plan. It replaces no file but the plan and its own certificates, and extends the lists
@@ -52,7 +54,8 @@ internal sealed class InitWriter(InitFolder folder, Action<string> note)
             WriteClient(name, certificates);
         }
 
-        return new InitResult(plan, certificates.Kept, revoked.Names.Count > 0 ? [.. lists.MissingSteps()] : []);
+        List<string> missing = revoked.Names.Count > 0 ? [.. lists.MissingSteps()] : [];
+        return new InitResult(plan, revoked, certificates.Kept, missing);
     }
 
     private void CheckIds(string[] hosts)
@@ -74,12 +77,16 @@ internal sealed class InitWriter(InitFolder folder, Action<string> note)
     {
         var home = $"servers/{InitNames.FolderOf(hosts[id - 1])}";
         CreateHome(home, "server.pem");
-        Add($"{home}/zoo.cfg", InitTemplates.ZooCfg(hosts));
+        Add($"{home}/zoo.cfg", InitTemplates.ZooCfg(hosts, folder.Has($"{home}/zoo.cfg") || AllRefuseOpening(hosts)));
         Add($"{home}/myid", $"{id}\n");
         Add($"{home}/{SecretFile}", secret);
         Add($"{home}/install.sh", InitTemplates.InstallScript());
         certificates.UpdatePem($"{home}/server.pem", CertificateOwner.Server(id, hosts[id - 1]));
     }
+
+    // The leader's setting counts, so a server that is added must not be stricter than the others.
+    private bool AllRefuseOpening(string[] hosts) => hosts.Select(host => $"servers/{InitNames.FolderOf(host)}/zoo.cfg")
+        .Where(folder.Has).All(file => folder.Read(file).Contains(InitTemplates.Refusal, StringComparison.Ordinal));
 
     private void WriteClient(string name, CertificateFiles certificates)
     {

@@ -26,6 +26,17 @@ internal sealed class RevokedFiles(InitFolder folder, InitPlan plan)
     {
         var saved = new RevokedList(Homes.Select(home => $"{home}/{FileName}").Prepend(FileName).SelectMany(Read));
         var list = new RevokedList([.. saved.Names, .. names.Select(name => Cut(name, saved, now))]);
+        foreach (var client in plan.Applications.Prepend(InitNames.Admin))
+        {
+            if (list.CutoffOf(CertificateOwner.Client(client).Subject) is { } cutoff && cutoff > now)
+            {
+                throw new ShellException(
+                    $"{folder.PathOf(FileName)} rejects all certificates of {client} until {cutoff:u}, so none can be "
+                    + $"issued now. Correct that time in each copy of the file, or remove {client} from "
+                    + $"{InitPlan.FileName}. If the time is right, check this machine's clock.");
+            }
+        }
+
         Complete(FileName, list);
         return list;
     }

@@ -24,8 +24,9 @@ put() {
 # The installed lines stay, so that an older copy of this folder cannot admit a revoked key again.
 put_list() {
   merged=$(mktemp -d)
-  if [ -e $etc/$list ]; then set -- $etc/$list $list; else set -- $list; fi
-  awk '!seen[$0]++' "$@" > "$merged/$list"
+  if [ -e $etc/$list ]; then old=$etc/$list; else old=/dev/null; fi
+  awk '!seen[$0]++' $old $list > "$merged/$list"
+  added=$(grep -vxFf $old $list | grep -Ec '^\s*[0-9]') || true
   (cd "$merged" && put 644 $list)
   rm -r "$merged"
 }
@@ -43,21 +44,25 @@ renew() {
   esac
   put_list
   if cmp -s server.pem $etc/server.pem; then
-    echo "This certificate is already installed. For a new one, run quoll init --renew, and copy the folder again."
-    installed="the list of revoked certificates"
+    echo "This certificate is already installed."
+    if [ "$added" = 0 ]; then
+      echo "The folder has no new revoked key either. After quoll init --renew or --revoke, copy it again."
+    fi
+    installed=
   else
     put 640 server.pem
     installed="the certificate"
   fi
+  [ "$added" = 0 ] || installed="${installed:+$installed and }the list of revoked certificates (new lines: $added)"
   if has_revoked_keys && ! grep -Eq "^\s*revokedCertificatesFile\s*=\s*$etc/$list\s*$" $etc/zoo.cfg; then
-    fail "Installed $installed, but this server still accepts the revoked keys. To change that, run:
+    fail "The files are installed, but this server still accepts the revoked keys. To change that, run:
   printf '\\n%s\\n' revokedCertificatesFile=$etc/$list | sudo tee -a $etc/zoo.cfg
   sudo quoll reload $etc/zoo.cfg"
   fi
-  if systemctl is-active --quiet quoll; then
+  if ! systemctl is-active --quiet quoll; then
+    echo "${installed:+Installed $installed. }The server is not running. To start it, run: systemctl start quoll"
+  elif [ -n "$installed" ]; then
     echo "Installed $installed. Within 12 seconds, the server uses it, or logs why it cannot."
-  else
-    echo "Installed $installed, but the server is not running. To start it, run: systemctl start quoll"
   fi
 }
 

@@ -122,11 +122,19 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
         : change.Members.Count > 0 ? EnsembleConfig.Parse(string.Join('\n', change.Members))
         : ReconfigPrep.Changed(current, string.Join(',', change.Leaving), string.Join(',', change.Joining));
 
+    /// <summary>Why the whole new list of a change is invalid; null if it is valid, or if there is none.</summary>
+    public static string? WhyNoList(Reconfiguration change) =>
+        change.Members.Count > 0 && EnsembleConfig.Parse(string.Join('\n', change.Members), out var error) is null
+            ? $"The new configuration is invalid: {error}."
+            : null;
+
     // The servers answer BadArguments without a reason.
     private static string WhyInvalid(EnsembleConfig current, Reconfiguration change)
     {
         if (Wanted(current, change) is { Voters.Count: 1 })
             return "An ensemble with a single voter needs standaloneEnabled=false on all servers.";
+        if (WhyNoList(change) is { } fault)
+            return fault;
         if (change.Members.Count == 0 && !current.IsPlain)
         {
             return "The configuration has groups or weights: "

@@ -52,9 +52,7 @@ internal static class ReconfigCommand
             var plan = shell.IsZkCli && !invocation.Get(dryRun) ? null : await run.PlanAsync(change);
             if (invocation.Get(dryRun))
             {
-                var steps = plan?.Lines().ToArray() ?? throw new ShellException(
-                    "The servers would refuse this change. Check that each entry has the form "
-                    + "server.N=host:2888:3888;2181, and check the ids and any version given with -v.");
+                var steps = plan?.Lines().ToArray() ?? throw Refusal(change);
                 invocation.Show(() => string.Join('\n', steps), () => JsonAnswer.Array(steps));
                 if (invocation.Console.IsTerminal)
                     invocation.Console.Note(plan.Explanation);
@@ -71,6 +69,11 @@ internal static class ReconfigCommand
                 invocation.Console.Note($"You can stop {MemberPlan.Of(removed)} now.");
         }, stat, version, add, remove, members, file, wait, force, dryRun);
     }
+
+    private static ShellException Refusal(Reconfiguration change) => new(
+        "The servers would refuse this change. " + (MemberChange.WhyNoList(change)
+            ?? "Check that each entry has the form server.N=host:2888:3888;2181, and check the ids and any version "
+            + "given with -v. With groups, give the whole list with -members or -file."));
 
     public static Option<string?> AddOption() =>
         List("-add", "Servers to add, as server.4=host:2888:3888;2181, separated by commas.", "servers");

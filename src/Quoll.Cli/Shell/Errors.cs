@@ -32,7 +32,8 @@ internal static class Errors
             ErrorCode.QuotaExceeded => "This write would exceed a hard quota. To see the limits, run listquota.",
             ErrorCode.ConnectionLoss =>
                 "Check the addresses in --server. "
-                + "Run quoll status to see whether the servers are running and have a quorum.",
+                + "Run quoll status to see whether the servers are running and have a quorum."
+                + (client?.Options.Tls is null ? "" : " A server that rejects your certificate says why in its log."),
             ErrorCode.Unimplemented => "This server does not support the request: it may be too old, or the feature is disabled.",
             ErrorCode.ReconfigDisabled =>
                 "The servers need reconfigEnabled=true. Alternatively, edit each server's configuration file, "

@@ -32,8 +32,9 @@ internal sealed class LateChildren(Invocation invocation, ZooKeeperClient client
             {
                 foreach (var (child, created) in await FindAsync(parent.Path, parent.Listed, parent.Changed.Pzxid))
                 {
+                    // One multi may have created it together with its own children.
                     if (await change(child) is { } stat)
-                        parents.Push((child, created, stat));
+                        parents.Push((child, created - 1, stat));
                 }
             }
             catch (NoAuthException)

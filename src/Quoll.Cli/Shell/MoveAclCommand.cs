@@ -111,7 +111,7 @@ internal static class MoveAclCommand
             async Task ChangeWithLateChildrenAsync(string path, long? listed)
             {
                 if (await ChangeAsync(path) is { } stat)
-                    await late.ChangeAsync(path, listed ?? stat.Czxid, stat);
+                    await late.ChangeAsync(path, listed ?? stat.Czxid - 1, stat);
             }
         }
 

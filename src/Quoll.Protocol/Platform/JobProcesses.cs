@@ -25,6 +25,9 @@ internal sealed class JobProcesses : IDisposable
 
     /// <summary>The sessions of the job's processes when it was asked to stop.</summary>
     private HashSet<int> _sessionsAtStop = [];
+
+    /// <summary>The sessions of the signalled processes, which do not become daemons when their parents die.</summary>
+    private readonly HashSet<int> _signalledSessions = [];
     private int _reaped;
 
     [SupportedOSPlatform("linux")]
@@ -65,16 +68,17 @@ internal sealed class JobProcesses : IDisposable
     public void BeginStop() => _sessionsAtStop = [.. List().Select(process => process.Session)];
 
     /// <summary>Sends SIGTERM to each process of the job.</summary>
-    public void Terminate() => List().ForEach(process => _ = Libc.Signal(process.Id, ProcessSignals.Terminate));
+    public void Terminate() => Signal(ProcessSignals.Terminate);
 
     /// <summary>Sends SIGKILL to each process of the job. <see cref="MayRun"/> tells whether any has escaped.</summary>
     public void Kill()
     {
+        Signal(ProcessSignals.Kill);
+
         // An orphan is killed as soon as it is read: by the end of a listing, it may have started a successor.
         var orphans = ProcessEntry.Enumerate().Where(process => process.Parent == Environment.ProcessId);
         foreach (var process in orphans.Where(process => process.Id != _programId && IsOfJob(process)))
             _ = Libc.Signal(process.Id, ProcessSignals.Kill);
-        List().ForEach(process => _ = Libc.Signal(process.Id, ProcessSignals.Kill));
     }
 
     public void Dispose()
@@ -94,6 +98,13 @@ internal sealed class JobProcesses : IDisposable
         return found;
     }
 
+    private void Signal(int signal)
+    {
+        var processes = List();
+        _signalledSessions.UnionWith(processes.Select(process => process.Session));
+        processes.ForEach(process => _ = Libc.Signal(process.Id, signal));
+    }
+
     private bool IsOfJob(ProcessEntry process) =>
         !_strangers.Contains((process.Id, process.StartTime)) && !IsDaemon(process);
 
@@ -102,6 +113,8 @@ internal sealed class JobProcesses : IDisposable
     private bool IsDaemon(ProcessEntry process)
     {
         if (process.Parent != Environment.ProcessId || process.Session == _session || process.Session == _programId)
+            return false;
+        if (_signalledSessions.Contains(process.Session))
             return false;
         return !_sessionsAtStop.Contains(process.Session) || ProcessEntry.Runs(process.Session);
     }

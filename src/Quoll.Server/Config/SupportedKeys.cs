@@ -23,7 +23,9 @@ internal static class SupportedKeys
     /// <summary>Each topic is a table in <c>docs/reference/keys.md</c>.</summary>
     public static IReadOnlyList<(string Name, IReadOnlyList<ConfigKey> Keys)> Topics { get; } =
     [
-        ("server", Server()), ("ensembles", Quorum()), ("limits", Limits()), ("storage", Storage()), ("znodes", Tree()),
+        ("server", Server()), ("ensembles", [.. Quorum(), .. Members()]),
+        ("limits", [.. Limits(), .. RequestThrottle(), .. ConnectionThrottle()]),
+        ("storage", [.. Storage(), .. StoredFiles()]), ("znodes", Tree()),
         ("access", [.. Auth(), .. SessionSecretKeys.All]), ("tls", TlsKeys.All),
         ("sasl", [.. SaslKeys.All, .. PeerLoginKeys.All]), ("audit", AuditKeys.All),
         ("http", [.. AdminKeys.All, .. HttpsKeys.All]),
@@ -112,6 +114,10 @@ internal static class SupportedKeys
         Int("preferredLeaderDelay", "60000", 0, (c, v) => c with { Peer = c.Peer with { PreferredLeaderDelay = v } })
             .From(QuollOnly)
             .Means("Milliseconds for which a preferred leader must be in sync before the handover."),
+    ];
+
+    private static ConfigKey[] Members() =>
+    [
         FilePath("dynamicConfigFile", (c, v) => c with { Quorum = c.Quorum with { DynamicFile = v } })
             .From(FileOnly)
             .Means("A file that has all `server.N`, `group.N` and `weight.N` entries. With `reconfigEnabled=true`, "
@@ -200,6 +206,10 @@ internal static class SupportedKeys
             .Means(
                 "The memory limit for all znodes. At the limit, the leader refuses writes that would add data. 0: "
                 + "about half of the heap."),
+    ];
+
+    private static ConfigKey[] RequestThrottle() =>
+    [
         Int("globalOutstandingLimit", "1000", 0, (c, v) => c with { Peer = c.Peer with { OutstandingLimit = v } })
             .From(FileOrFlag).Reloads()
             .Means("The number of outstanding requests at which the server stops reading more."),
@@ -222,7 +232,6 @@ internal static class SupportedKeys
             c with { Peer = c.Peer with { RateLimit = c.Peer.RateLimit with { OnlyLogs = v == "log" } } })
             .From(QuollOnly).Reloads()
             .Means("`delay` slows down clients that exceed the rate limit. `log` only logs them."),
-        .. ConnectionThrottle(),
     ];
 
     private static ConfigKey[] ConnectionThrottle() =>
@@ -296,6 +305,10 @@ internal static class SupportedKeys
             c with { Storage = c.Storage with { SlowSyncWarning = v } })
             .From(FileOrFlag)
             .Means("An fsync that takes longer than this many milliseconds is logged."),
+    ];
+
+    private static ConfigKey[] StoredFiles() =>
+    [
         Choice("snapshot.compression.method", "", ["", "gz", "snappy"], (c, v) =>
             c with { Storage = c.Storage with { Compression = DataFiles.CompressionOf($".{v}") } })
             .From(FileOrFlag)

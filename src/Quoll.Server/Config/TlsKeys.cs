@@ -10,6 +10,8 @@ internal static class TlsKeys
 {
     private const string StoreTypes = "JKS, PEM or PKCS12";
 
+    private delegate ConfigKey StoreKey(string name, string expected, Func<StoreSettings, string, StoreSettings> set);
+
     public static IReadOnlyList<ConfigKey> All { get; } =
     [
         .. Ports(),
@@ -69,23 +71,8 @@ internal static class TlsKeys
     {
         ConfigKey[] keys =
         [
-            Store("keyStore.location", "a file or a directory", (s, v) => s with { KeyPath = OrNone(v) })
-                .Means("The server's key and certificates: a PEM, PKCS12 or JKS file, or a directory with `tls.crt` "
-                    + "and `tls.key`."),
-            Store("keyStore.type", StoreTypes, (s, v) => s with { KeyType = v })
-                .Means("Accepts `JKS`, `PEM` or `PKCS12`, but has no effect: the file's content determines the type."),
-            Store("keyStore.password", "a password", (s, v) => s with { KeyPassword = v })
-                .Means("The store's password; by default empty.") with { Secret = true },
-            Store("keyStore.passwordPath", "a file", (s, v) => s with { KeyPasswordPath = OrNone(v) })
-                .Means("A file with the store's password."),
-            Store("trustStore.location", "a file", (s, v) => s with { TrustPath = OrNone(v) })
-                .Means("The CAs whose certificates are accepted: a file, or a directory with `ca.crt`."),
-            Store("trustStore.type", StoreTypes, (s, v) => s with { TrustType = v })
-                .Means("Accepts `JKS`, `PEM` or `PKCS12`, but has no effect: the file's content determines the type."),
-            Store("trustStore.password", "a password", (s, v) => s with { TrustPassword = v })
-                .Means("The store's password; by default empty.") with { Secret = true },
-            Store("trustStore.passwordPath", "a file", (s, v) => s with { TrustPasswordPath = OrNone(v) })
-                .Means("A file with the store's password."),
+            .. Stores((name, expected, set) =>
+                Option(name, expected, (o, v) => o with { Stores = set(o.Stores, v) })),
             Choice(prefix + "clientAuth", "need", ["need", "want", "none"], (c, v) =>
                 with(c, of(c) with { Demand = Enum.Parse<CertificateDemand>(v, ignoreCase: true) }))
                 .IfEmpty(EmptyValue.Unset)
@@ -126,12 +113,30 @@ internal static class TlsKeys
         ];
         return Array.ConvertAll(keys, key => key.From(FileOrFlag).Guard());
 
-        ConfigKey Store(string name, string expected, Func<StoreSettings, string, StoreSettings> set) =>
-            Option(name, expected, (o, v) => o with { Stores = set(o.Stores, v) });
-
         ConfigKey Option(string name, string expected, Func<TlsOptions, string, TlsOptions?> set) =>
             Text(prefix + name, null, expected, (c, v) => set(of(c), v) is { } changed ? with(c, changed) : null);
     }
+
+    private static ConfigKey[] Stores(StoreKey store) =>
+    [
+        store("keyStore.location", "a file or a directory", (s, v) => s with { KeyPath = OrNone(v) })
+            .Means("The server's key and certificates: a PEM, PKCS12 or JKS file, or a directory with `tls.crt` "
+                + "and `tls.key`."),
+        store("keyStore.type", StoreTypes, (s, v) => s with { KeyType = v })
+            .Means("Accepts `JKS`, `PEM` or `PKCS12`, but has no effect: the file's content determines the type."),
+        store("keyStore.password", "a password", (s, v) => s with { KeyPassword = v })
+            .Means("The store's password; by default empty.") with { Secret = true },
+        store("keyStore.passwordPath", "a file", (s, v) => s with { KeyPasswordPath = OrNone(v) })
+            .Means("A file with the store's password."),
+        store("trustStore.location", "a file", (s, v) => s with { TrustPath = OrNone(v) })
+            .Means("The CAs whose certificates are accepted: a file, or a directory with `ca.crt`."),
+        store("trustStore.type", StoreTypes, (s, v) => s with { TrustType = v })
+            .Means("Accepts `JKS`, `PEM` or `PKCS12`, but has no effect: the file's content determines the type."),
+        store("trustStore.password", "a password", (s, v) => s with { TrustPassword = v })
+            .Means("The store's password; by default empty.") with { Secret = true },
+        store("trustStore.passwordPath", "a file", (s, v) => s with { TrustPasswordPath = OrNone(v) })
+            .Means("A file with the store's password."),
+    ];
 
     // Templates leave a key empty to omit the file, as Apache's server allows.
     private static string? OrNone(string path) => path.Length == 0 ? null : path;

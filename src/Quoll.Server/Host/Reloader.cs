@@ -15,6 +15,8 @@ namespace Quoll.Server.Host;
 /// <param name="logger">Receives the results.</param>
 internal sealed class Reloader(ConfigSource source, ServerConfig first, Func<bool> takeSignal, ILogger logger)
 {
+    private const int MaxListed = 100;
+
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan ForWriters = TimeSpan.FromMilliseconds(200);
 
@@ -56,6 +58,7 @@ internal sealed class Reloader(ConfigSource source, ServerConfig first, Func<boo
             return new(false, [$"did not reload {name}: all settings stay as they were", .. errors, .. warnings]);
         }
 
+        var revoked = host.Revoked;
         var closed = await host.ReloadAsync(plan.Next);
         Config = ReloadableKeys.Merge(Config, plan.Next);
         List<string> lines =
@@ -64,6 +67,8 @@ internal sealed class Reloader(ConfigSource source, ServerConfig first, Func<boo
             .. plan.Changed.Select(change => $"changed: {change}"),
             .. plan.NeedRestart.Select(change => $"needs a restart: {change}"),
             .. warnings,
+            .. host.Revoked.Beyond(revoked).Take(MaxListed).Select(name => $"revoked: {name}"),
+            .. revoked.Beyond(host.Revoked).Take(MaxListed).Select(name => $"warning: accepted again: {name}"),
         ];
         if (closed > 0)
             lines.Add($"closed connections of removed or changed users: {closed}");

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Quoll.Hosting;
 using Quoll.Server.Config;
 using Quoll.Server.Status;
+using Quoll.Server.Tls;
 using Quoll.Storage;
 
 namespace Quoll.Server.Host;
@@ -44,6 +45,8 @@ internal sealed class ServerHost : IAsyncDisposable
 
     /// <summary>The configuration in force.</summary>
     public ServerConfig Config => _parts.Context.Current();
+
+    public RevokedList Revoked => _parts.Certificates.Revoked.InForce;
 
     /// <summary>Applies the <see cref="ReloadableKeys"/>. Returns the number of connections that it closes.</summary>
     public async Task<int> ReloadAsync(ServerConfig next)

@@ -18,6 +18,8 @@ internal sealed class RevokedFile(string? first, ConnectedCertificates connected
     /// <summary>Why the file's content is not in force; null if it is.</summary>
     public string? Fault => _fault;
 
+    public RevokedList InForce => connected.Revoked;
+
     /// <summary>Reads the file again, unless it has only just been written.</summary>
     public void Look()
     {

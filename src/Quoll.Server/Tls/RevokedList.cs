@@ -83,6 +83,7 @@ internal sealed partial class RevokedList
         return DateTimeOffset.TryParseExact(
             match.Groups["time"].Value, TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal,
             out var cutoff)
+            && Part().Matches(match.Groups["subject"].Value).All(part => KnownPart().IsMatch(part.Value))
             ? new RevokedName(cutoff, match.Groups["subject"].Value)
             : throw new KeyStoreException($"{Key}: {place}: expected a time and a subject as whoami shows it, as in "
                 + "2030-01-31T12:00:00Z CN=app,O=Shop. A comment needs a line of its own");
@@ -94,8 +95,12 @@ internal sealed partial class RevokedList
         .Select(part => string.Join('=', part.Value.Split('=', 2, StringSplitOptions.TrimEntries)).ToUpperInvariant())
         .Order(StringComparer.Ordinal));
 
-    [GeneratedRegex(@"^(?<time>\S+)\s+(?!.*\s#)(?!(?i:subject)\s*=)(?<subject>[A-Za-z0-9.]+\s*=(\\.|[^""\\])+)$")]
+    [GeneratedRegex(@"^(?<time>\S+)\s+(?!.*\s#)(?<subject>[A-Za-z0-9.]+\s*=(\\.|[^""\\])+)$")]
     private static partial Regex Line();
+
+    // JavaName writes all other attributes as numbers, so OpenSSL's "emailAddress" would match nothing.
+    [GeneratedRegex(@"^\s*(?i:CN|L|ST|O|OU|C|STREET|DC|UID|\d+(\.\d+)+)\s*=")]
+    private static partial Regex KnownPart();
 
     [GeneratedRegex(@"(\\.|[^,\\])+")]
     private static partial Regex Part();

@@ -93,7 +93,8 @@ public sealed class AclOpeningTests
         async Task CreateAsync()
         {
             await owner.PutAsync("/app/late/deep", "");
-            await owner.PutAsync("/app/jobs/late", "");
+            await owner.CommitAsync(new Transaction().Create("/app/multi").Create("/app/multi/together"));
+            await owner.CommitAsync(new Transaction().Create("/app/jobs/late").Create("/app/jobs/late/together"));
         }
     }
 }

@@ -69,9 +69,11 @@ public sealed class StolenKeyTests : IAsyncDisposable
         await File.WriteAllTextAsync(file, "app");
         Assert.Contains($"{List}:1: expected", await ReloadAsync(server, "!"));
         Assert.False(await AdmitsAsync(server, "stolen"));
+        await server.UntilSaidAsync("continues with its current list");
+        Assert.Contains("missing or malformed", await _ensemble.RunAsync($"! {Doctor}"));
 
         await File.WriteAllTextAsync(file, "");
-        await ReloadAsync(server);
+        Assert.Contains("accepted again", await ReloadAsync(server));
         await server.UntilSaidAsync("these certificates are accepted again");
         Assert.Contains("differ in their lists", await _ensemble.RunAsync($"! {Doctor}"));
 

@@ -63,6 +63,7 @@ public sealed class WholeJobTests : IAsyncLifetime
     [Theory]
     [InlineData("exec su nobody -s /bin/sh -c 'sh worker w; true'")]
     [InlineData("su nobody -s /bin/sh -c 'sh worker w; true'; true")]
+    [InlineData("su nobody -s /bin/sh -c \"trap '' TERM; exec sh worker w\"; true")]
     public async Task A_worker_under_su_is_no_daemon(string script)
     {
         Prerequisites.RequireNamespaces();
@@ -70,9 +71,9 @@ public sealed class WholeJobTests : IAsyncLifetime
         using var holder = Start("lock", script);
         await holder.ExpectAsync("w runs");
 
-        holder.Terminate();
+        _server.Kill();
 
-        await new QuollShell(_server.Address).DoAsync("lock", "/job", "--", "true");
+        await holder.ExpectAsync(line => line.Contains("Lost the lock", StringComparison.Ordinal));
         Assert.False(Runs("w"));
     }
 

@@ -309,6 +309,31 @@ public sealed class InitTests : IDisposable
     }
 
     [Fact]
+    public void A_cutoff_in_the_future_is_named_before_anything_is_revoked()
+    {
+        Run(0, "--servers", "zk1,zk2,zk3", "--clients", "app,other");
+        File.AppendAllText(At("revoked-certificates"), $"{_now.UtcDateTime.AddYears(3):s}Z CN=app");
+        var before = Contents();
+
+        Assert.Contains("rejects all certificates of app until", Run(1, "--revoke", "other"));
+
+        Assert.Empty(ChangedSince(before));
+    }
+
+    [Fact]
+    public void An_added_server_refuses_the_opening_of_ACLs_only_if_the_others_do()
+    {
+        Run(0, First);
+        var older = File.ReadAllText(At("servers/zk1/zoo.cfg")).Replace(InitTemplates.Refusal, "");
+        File.WriteAllText(At("servers/zk1/zoo.cfg"), older);
+        File.WriteAllText(At("init.cfg"), File.ReadAllText(At("init.cfg")).Replace("zk3", "zk3,zk4"));
+
+        Run(0);
+
+        Assert.DoesNotContain(InitTemplates.Refusal, File.ReadAllText(At("servers/zk4/zoo.cfg")));
+    }
+
+    [Fact]
     public void A_later_run_completes_an_interrupted_revocation_and_restores_a_lost_list()
     {
         Run(0, First);

@@ -75,7 +75,7 @@ lock_out_billing() {
   touch locked-out
   wait $writer
   quoll doctor | shows 'reject the same revoked certificates'
-  sh older-zk1/install.sh --renew
+  sh older-zk1/install.sh --renew | shows 'no new revoked key'
   systemctl restart quoll
   serve_securely
   refuse_stolen_key

@@ -40,6 +40,8 @@ public sealed class RevokedListTests : IDisposable
     [InlineData("2030-01-31T12:00:00Z CN=app # stolen")]
     [InlineData("2030-01-31T12:00:00Z x509:CN=app")]
     [InlineData("2030-01-31T12:00:00Z /O=Shop/CN=app")]
+    [InlineData("2030-01-31T12:00:00Z emailAddress=app@example.org,CN=app")]
+    [InlineData("2030-01-31T12:00:00Z CN=app,O=Shop, Inc.")]
     [InlineData("2030-01-31T12:00:00Z subject=CN = app")]
     [InlineData("2030-01-31T12:00:00Z CN=app,O=\"Shop, Inc.\"")]
     public void A_malformed_line_is_named(string line) => Assert.Contains(
