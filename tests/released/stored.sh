@@ -172,7 +172,8 @@ check_init() {
   "$quoll" init secure --revoke app
   start_secure
   as_client secure/clients/app create /app/revoked
-  if as_client released-app health; then echo "the revoked key is accepted" >> log; return 1; fi
+  if as_client released-app health --ready; then echo "the revoked key is accepted" >> log; return 1; fi
+  grep 'CN=app, is revoked' log
   crash
 }
 

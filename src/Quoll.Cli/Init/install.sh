@@ -109,6 +109,6 @@ quoll init --help 2> /dev/null | grep -q -e --revoke ||
   fail "The installed Quoll is too old for these files. Upgrade it first."
 cd -- "$(dirname -- "$0")"
 for file in zoo.cfg myid ca.pem client.cfg server.pem session-secret $list; do
-  [ -s $file ] || fail "$PWD/$file is missing or empty. Copy the whole folder again."
+  [ -s "$file" ] || fail "$PWD/$file is missing or empty. Copy the whole folder again."
 done
 if [ "$1" = --renew ]; then renew; else start "$1"; fi

@@ -71,7 +71,7 @@ lock_out_billing() {
   eventually as_client app quoll get /app/load
   run '--revoke'
   install_on_all "$1" --renew
-  for id in 1 2 3; do eventually fails as_client stolen quoll health --server "zk$id:2281"; done
+  for id in 1 2 3; do eventually fails as_client stolen quoll health --ready --server "zk$id:2281"; done
   touch locked-out
   wait $writer
   quoll doctor | shows 'reject the same revoked certificates'
@@ -84,9 +84,10 @@ lock_out_billing() {
 refuse_stolen_key() {
   local id
   for id in 1 2 3; do
-    as_client billing quoll health --server "zk$id:2281"
-    fails as_client stolen quoll health --server "zk$id:2281"
+    as_client billing quoll health --ready --server "zk$id:2281"
+    fails as_client stolen quoll health --ready --server "zk$id:2281"
   done
+  fails as_client stolen quoll whoami --timeout 2s
 }
 
 # The backup is older than the revocation.
