@@ -90,9 +90,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value }} files and connections open, and soon accepts no more."
       - alert: CertificateEnds
-        expr: >-
-          client_certificate_days_left < 14 or quorum_certificate_days_left < 14
-          or admin_certificate_days_left < 14 or metrics_certificate_days_left < 14
+        expr: client_certificate_days_left < 14 or quorum_certificate_days_left < 14 or admin_certificate_days_left < 14 or metrics_certificate_days_left < 14
         for: 1h
         annotations:
           summary: "The certificate of {{ $labels.instance }} is valid for {{ $value }} more days."

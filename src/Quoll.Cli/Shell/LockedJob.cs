@@ -24,7 +24,7 @@ internal sealed class LockedJob : IDisposable
     private LockedJob(LockHandle held, ProcessStartInfo start)
     {
         _held = held;
-        _processes = OperatingSystem.IsLinux() && ProcessEntry.CanList ? new JobProcesses(start) : null;
+        _processes = ProcessEntry.CanList ? new JobProcesses(start) : null;
         _program = _processes?.Program ?? Process.Start(start)!;
     }
 
@@ -83,7 +83,7 @@ internal sealed class LockedJob : IDisposable
     // The program gets SIGTERM first, so that it can stop its children in its own order. Windows has no such signal.
     private async Task StopAsync()
     {
-        using var timeout = new CancellationTokenSource(OperatingSystem.IsWindows() ? TimeSpan.Zero : Timeout);
+        using var timeout = new CancellationTokenSource(ProcessSignals.CanAskToEnd ? Timeout : TimeSpan.Zero);
 
         // A lock counts as lost one margin before another client can have it.
         using var danger = new CancellationTokenSource();

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.Versioning;
 
 namespace Quoll.Protocol.Platform;
 
@@ -11,6 +12,7 @@ namespace Quoll.Protocol.Platform;
 internal sealed record ProcessEntry(int Id, string Name, int Parent, int Session, long StartTime)
 {
     /// <summary>False on other systems, and if <c>/proc</c> is missing or has the ids of another namespace.</summary>
+    [SupportedOSPlatformGuard("linux")]
     public static bool CanList => OperatingSystem.IsLinux() && Read("/proc/self")?.Id == Environment.ProcessId;
 
     /// <summary>The processes that run, without zombies. They are read one by one, from the highest id.</summary>

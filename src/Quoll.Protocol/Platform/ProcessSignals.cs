@@ -10,6 +10,8 @@ internal static class ProcessSignals
     public const int Terminate = 15;
     private const PosixSignal FileTooLarge = (PosixSignal)25;
 
+    public static bool CanAskToEnd => !OperatingSystem.IsWindows();
+
     /// <summary>Sends SIGTERM. False if the process did not get it.</summary>
     /// <remarks>The number of a process that has ended may belong to another one.</remarks>
     public static bool TryAskToEnd(Process process) =>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Quoll.Client;
 using Quoll.Interop.Clients;
 using Quoll.Interop.Ensembles;
 using Quoll.Interop.Security;
@@ -37,12 +38,12 @@ public sealed partial class PrometheusTests : IDisposable
     public async Task A_standalone_server_has_the_metrics_also_if_its_counters_end_in_total()
     {
         using var authority = new TestAuthority();
-        var port = LoopbackPorts.Free();
+        var (port, securePort) = (LoopbackPorts.Free(), LoopbackPorts.Free());
         await using var server = await ServerProcess.StartAsync(
             ServerKind.Quoll, "metricsProvider.className=PrometheusMetricsProvider", $"metricsProvider.httpPort={port}",
             "metricsProvider.httpHost=127.0.0.1", "metricsProvider.counterSuffix=true",
-            $"secureClientPort={LoopbackPorts.Free()}", "secureClientPortAddress=127.0.0.1",
-            $"ssl.keyStore.location={authority.Issue("CN=server", ["localhost"], to: 5)}",
+            $"secureClientPort={securePort}", "secureClientPortAddress=127.0.0.1",
+            $"ssl.keyStore.location={authority.Issue("CN=server", ["localhost", "127.0.0.1"], to: 5)}",
             $"ssl.trustStore.location={authority.Trust}");
         await File.WriteAllTextAsync(
             Path.Combine(server.DataDirectory, "quoll.backup"), $"{DateTimeOffset.UtcNow.AddDays(-2):O}",
@@ -50,14 +51,19 @@ public sealed partial class PrometheusTests : IDisposable
         using var session = await RawSession.OpenAsync(server.EndPoint);
         await session.CreateAsync("/a", "x");
         await session.GetAsync("/a");
+        await using var expiring = await ZooKeeperClient.ConnectAsync(new ZooKeeperClientOptions
+        {
+            ConnectionString = $"127.0.0.1:{securePort}",
+            Tls = authority.Trusted(authority.Issue("CN=app", [], from: -60, to: 5)),
+        });
 
         using var prometheus = ClientProgram.Start("prometheus", Arguments([port]));
 
         await UntilAllHaveValuesAsync(except: ["NoLeader", "VoterMissing", "NoLease", "LearnerLags"]);
-        await UntilFiringAsync("CertificateEnds|BackupIsOld", 2);
+        await UntilFiringAsync("CertificateEnds|ConnectedCertificateEnds|BackupIsOld", 3);
 
         // The other alerts depend on the machine.
-        await UntilAsync("ALERTS{alertname!~\"Slow.*|Disk.*\"}", results => results == 2);
+        await UntilAsync("ALERTS{alertname!~\"Slow.*|Disk.*\"}", results => results == 3);
     }
 
     [Fact]
@@ -77,7 +83,8 @@ public sealed partial class PrometheusTests : IDisposable
         {
             await using var load = await RoamingLoad.BeginAsync(ensemble, clients: 2);
             using var prometheus = ClientProgram.Start("prometheus", Arguments(ports));
-            await UntilAllHaveValuesAsync(except: ["NoLeader", "CertificateEnds", "BackupIsOld"]);
+            await UntilAllHaveValuesAsync(
+                except: ["NoLeader", "CertificateEnds", "ConnectedCertificateEnds", "BackupIsOld"]);
             await UntilFiringAsync("ServerDown|VoterMissing|NoLeader", 0);
             foreach (var (server, port) in ensemble.Servers.Zip(adminPorts))
                 await MonitoringTools.AssertReadableAsync(server, port);
