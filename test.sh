@@ -18,8 +18,8 @@ Usage:
                       Hadoop's elector, Flink and Spark through failovers, on three servers from "quoll init"; needs
                       root rights and micromamba
   ./test.sh faults [--minutes N] [--seed N]
-                      random faults on real servers, for 10 minutes each among Quoll's, beside the last release, and
-                      beside Apache 3.9.4; needs root rights and micromamba
+                      random faults on real servers, for 10 minutes each among Quoll's, among embedded ones, beside the
+                      last release, and beside Apache 3.9.4; needs root rights and micromamba
   ./test.sh platforms [image] [package] [kubernetes] [guest]
                       the image in Podman, the package under systemd, the chart on Kubernetes' control plane, and the
                       image in Docker under qemu; needs Debian 12, root rights and micromamba

@@ -1,7 +1,7 @@
 # Functions for the other scripts: build, start and stop the servers, and write tables into the page.
 # Source it in the repository's root. If QUOLL names a program, the scripts measure it and do not build Quoll.
-# A kind is floor, apache, quoll, or secure (Quoll with sslQuorum). Apache's server is the 3.9 that APACHE_39_CLASSPATH
-# names, with Netty, or else Debian's package.
+# A kind is floor, apache, quoll, secure (Quoll with sslQuorum), or embedded (Quoll inside an application). Apache's
+# server is the 3.9 that APACHE_39_CLASSPATH names, with Netty, or else Debian's package.
 # A server has the name of its kind; in an ensemble, its number follows, as in quoll-2.
 #
 # Options of the scripts:
@@ -120,7 +120,7 @@ name_of() { case $1 in floor) echo floor ;; secure) echo 'Quoll with `sslQuorum`
 
 configure() { # server [setting...]: sets ${port[..]}
   local home=$work/$1 kind=${1%-*} number=0
-  local -A first_port=([floor]=29100 [apache]=29200 [secure]=29400 [quoll]=29600)
+  local -A first_port=([floor]=29100 [apache]=29200 [secure]=29400 [quoll]=29600 [embedded]=29800)
   [ "$1" = "$kind" ] || number=${1#*-}
   port[$1]=$((first_port[$kind] + number))
   mkdir -p "$home"
@@ -133,11 +133,14 @@ debian_jars() { printf '/usr/share/java/%s.jar\n' "$@" | paste -sd:; }
 
 apache_classes() { echo "${APACHE_39_CLASSPATH:-$(debian_jars zookeeper slf4j-simple netty-codec)}"; }
 
-launch() { # a configured server, then options for a floor: sets ${pid[..]} and $began
+launch() { # a configured server, then options for a floor or an application: sets ${pid[..]} and $began
   local home=$work/$1 kind=${1%-*} command
   case $kind in
     floor) command=("$work/bin/floor" -s 100 -d "${@:2}" "${port[$1]}" "$home/log") ;;
     quoll | secure) command=("$quoll" serve "$home/zoo.cfg") ;;
+    embedded)
+      command=("${QUOLL_EMBEDDED_HOST:-artifacts/bin/Quoll.EmbeddedHost/release/Quoll.EmbeddedHost}" "${@:2}"
+        "--Quoll:file=$home/zoo.cfg" "--urls=http://unix:$home/app.sock" "--contentRoot=$work/bin") ;;
     apache)
       command=(java "-Xmx${HEAP:-2g}" "${java_options[@]}" -cp "$(apache_classes)"
         org.apache.zookeeper.server.quorum.QuorumPeerMain "$home/zoo.cfg") ;;

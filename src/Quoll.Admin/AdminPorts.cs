@@ -60,7 +60,7 @@ internal sealed class AdminPorts : IAsyncDisposable
             });
         }
 
-        _sender = OtlpStart.StartSender(subject, logger);
+        _sender = OtlpStart.StartSender(subject, context.Share.Variable, logger);
 
         HttpsLayer? HttpsOf(string name, HttpSettings port) => port.Tls is not null
             ? new HttpsLayer(certificates.Of(name)!, port.AllowsPlain, refusals, certificates.Connected)

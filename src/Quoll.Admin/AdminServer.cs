@@ -3,9 +3,9 @@ using Microsoft.AspNetCore.Http;
 using Quoll.Admin.Api;
 using Quoll.Admin.Commands;
 using Quoll.Admin.Http;
-using Quoll.Core;
 using Quoll.Server.Config;
 using Quoll.Server.Loop;
+using Quoll.Server.Status;
 
 namespace Quoll.Admin;
 
@@ -42,7 +42,7 @@ internal sealed class AdminServer(
         return path switch
         {
             "/livez" or "/startupz" => HttpAnswer.Of(StatusCodes.Status200OK, await loop.AskAsync(_ => "ok\n")),
-            "/readyz" => await loop.AskAsync(WhyNotReady) is { } why
+            "/readyz" => await loop.AskAsync(ServerReadiness.WhyNot) is { } why
                 ? HttpAnswer.Of(StatusCodes.Status503ServiceUnavailable, $"This server serves no clients: {why}.\n")
                 : HttpAnswer.Of(StatusCodes.Status200OK, "ok\n"),
             MetricsPath => await MeasureAsync(),
@@ -65,14 +65,6 @@ internal sealed class AdminServer(
     public async Task<HttpAnswer> AnswerMetricsAsync(HttpRequest request) => request.Path == MetricsPath
         ? await MeasureAsync()
         : HttpAnswer.Of(StatusCodes.Status404NotFound, $"Not found. This port serves only {MetricsPath}.\n");
-
-    private static string? WhyNotReady(QuorumPeer peer) => peer switch
-    {
-        { IsStopping: true } => "it is stopping",
-        { Serves: false } => "it has no quorum",
-        { Introspection.LacksLease: true } => "it has lost contact with the quorum",
-        _ => null,
-    };
 
     private async Task<HttpAnswer> RunAsync(string name, HttpRequest request)
     {

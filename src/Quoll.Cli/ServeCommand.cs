@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -11,17 +10,12 @@ using Quoll.Protocol.Platform;
 using Quoll.Server;
 using Quoll.Server.Config;
 using Quoll.Server.Host;
-using Quoll.Server.Tls;
-using Quoll.Storage;
 
 namespace Quoll.Cli;
 
 /// <summary><c>quoll serve</c>: runs a server until it is told to stop.</summary>
 internal static class ServeCommand
 {
-    /// <summary>Reloads are logged whatever the level is: the sender of SIGHUP gets no other answer.</summary>
-    private const string Reloads = "Quoll.Server.Reload";
-
     public static Command Create()
     {
         var file = ShellCommands.Last<string?>(
@@ -65,10 +59,11 @@ internal static class ServeCommand
         AllowMultipleArgumentsPerToken = false,
     };
 
+    // Reloads are logged whatever the level is: the sender of SIGHUP gets no other answer.
     private static ILoggerFactory CreateLoggers(Func<LogLevel> lowest) => LoggerFactory.Create(logging => logging
         .AddFilter(level => level >= lowest())
         .AddFilter("Microsoft", LogLevel.Warning)
-        .AddFilter(Reloads, LogLevel.Information)
+        .AddFilter(Reloader.LogCategory, LogLevel.Information)
         .AddSimpleConsole(console =>
         {
             console.SingleLine = true;
@@ -106,7 +101,7 @@ internal static class ServeCommand
         using var hangUp = new HangUpSignal();
         SystemFacts.RaiseMaxOpenFiles();
         var source = new ConfigSource(file, overrides, Environment.GetEnvironmentVariable);
-        var (read, codeIfInvalid) = await StartConfiguration.ReadAsync(source, end);
+        var (read, codeIfInvalid) = await ReadConfigurationAsync(source, end);
         var firstLevel = read.Config?.LogLevel ?? level ?? LogLevel.Information;
         Reloader? reloader = null;
         using var loggers = CreateLoggers(() => reloader?.Config.LogLevel ?? firstLevel);
@@ -123,12 +118,22 @@ internal static class ServeCommand
         UnusualSettings.Log(config, logger);
         KerberosConfiguration.Use(config.Sasl.KerberosFile);
         SocketSettings.UseThreads(Network.ThreadsFor(config));
-        reloader = new Reloader(source, config, hangUp.Take, loggers.CreateLogger(Reloads));
-        while (true)
+        reloader = new Reloader(source, config, hangUp.Take, loggers.CreateLogger(Reloader.LogCategory));
+        return await ServeAsync(new ServerLife(reloader, loggers, ProcessShare.Whole, AdminPorts.OpenAsync), end);
+    }
+
+    // Returns the result, and the exit code to use if it has errors.
+    private static async Task<(ConfigReport, int)> ReadConfigurationAsync(ConfigSource source, CancellationToken end)
+    {
+        // The package's unit asks for a code after which it restarts. Other callers rely on the usual one.
+        if (Environment.GetEnvironmentVariable("QUOLL_RESTART_ON_UNRESOLVED") == "1")
         {
-            if (await ServeAsync(reloader, loggers, end) is { } code)
-                return code;
+            var (report, unresolved) = HostLookups.Record(source.Read);
+            return (report, unresolved.Count > 0 ? ExitCode.Port : ExitCode.Usage);
         }
+
+        var read = await StartConfiguration.ReadAsync(source, wait => Console.Error.WriteLine($"quoll: {wait}"), end);
+        return (read, ExitCode.Usage);
     }
 
     public static bool TrySplit(string[] settings, out List<KeyValuePair<string, string>> overrides)
@@ -149,8 +154,7 @@ internal static class ServeCommand
         return true;
     }
 
-    // Null if the server must start again: with a restored snapshot, or as a founder of a new ensemble.
-    private static async Task<int?> ServeAsync(Reloader reloader, ILoggerFactory loggers, CancellationToken end)
+    private static async Task<int> ServeAsync(ServerLife life, CancellationToken end)
     {
         // If a file reaches its size limit, the write must return an error, as in a Java process, and not end the process silently.
         using var tooLarge = ProcessSignals.IgnoreFileTooLarge();
@@ -158,63 +162,30 @@ internal static class ServeCommand
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
         using var ended = end.Register(stop.Cancel);
-        using var start = new ServerStart(reloader.Config, loggers);
-        var started = new TaskCompletionSource<ServerHost>(TaskCreationOptions.RunContinuationsAsynchronously);
 
         // Operators send SIGQUIT to see the state: a Java process prints its threads and continues.
         using var ask = PosixSignalRegistration.Create(PosixSignal.SIGQUIT, context =>
         {
             context.Cancel = true;
-            _ = DescribeAsync(started.Task);
+            _ = DescribeAsync(life.Started);
         });
-        try
+        var (kind, refusal) = await life.RunAsync(stop.Token);
+        if (refusal is not null)
+            await PrintErrorAsync(refusal);
+        return kind switch
         {
-            started.SetResult(await start.RunAsync(AdminPorts.OpenAsync, stop.Token));
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            return ExitCode.Clean;
-        }
-        catch (Exception e) when (e.GetBaseException() is OutOfMemoryException)
-        {
-            await PrintErrorAsync("the data does not fit into memory; see docs/operate/memory.md");
-            return ExitCode.Failed;
-        }
-        catch (Exception e) when (e is KeyStoreException or StorageException)
-        {
-            await PrintErrorAsync(e.Message);
-            return e is KeyStoreException ? ExitCode.Usage : ExitCode.DataDirectory;
-        }
-        catch (Exception e) when (e is IOException or SocketException)
-        {
-            await PrintErrorAsync(StartChecks.WhyNoPort(reloader.Config, e));
-            return ExitCode.Port;
-        }
-
-        await using var host = await started.Task;
-        await ReloadUntilEndAsync(reloader, host, stop.Token);
-        if (host.Failed.IsCompleted)
-            return ExitCode.Failed;
-        await host.StopAsync();
-        return host.Failed.IsCompleted ? ExitCode.Failed : stop.IsCancellationRequested ? ExitCode.Clean : null;
+            ServerEndKind.Stopped => ExitCode.Clean,
+            ServerEndKind.UnusableKeys => ExitCode.Usage,
+            ServerEndKind.UnusableData => ExitCode.DataDirectory,
+            ServerEndKind.UnusablePort => ExitCode.Port,
+            _ => ExitCode.Failed,
+        };
 
         void Stop(PosixSignalContext context)
         {
             context.Cancel = true;
             stop.Cancel();
         }
-    }
-
-    private static async Task ReloadUntilEndAsync(Reloader reloader, ServerHost host, CancellationToken stop)
-    {
-        using var ended = new CancellationTokenSource();
-        var reloads = reloader.RunAsync(host, ended.Token);
-        var stopped = Task.Delay(Timeout.InfiniteTimeSpan, stop);
-        await Task.WhenAny(stopped, host.Failed, host.Restarts);
-        await ended.CancelAsync();
-
-        // The next start needs the result of a reload in progress. The end of the process does not wait for one.
-        await Task.WhenAny(stopped, host.Failed, reloads);
     }
 
     // Clients are served before the start has ended, so a signal may have to wait for that.

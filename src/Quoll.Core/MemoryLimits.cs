@@ -71,6 +71,9 @@ internal sealed record MemoryLimits
         };
     }
 
+    /// <summary>The heap for which <see cref="Of"/> allows a tree of this size.</summary>
+    public static long HeapFor(long treeSize) => Math.Min((2 * treeSize) + Fixed, 6 * treeSize);
+
     /// <summary>
     /// The heap that a part gets whatever the others use. For example, a flood of connections must leave room for the
     /// watches of a lock, and for an operator's <c>dump</c>.

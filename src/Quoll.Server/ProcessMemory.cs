@@ -16,6 +16,9 @@ internal sealed record ProcessMemory(long MaxHeap, long Physical, long? High)
     /// <summary>The program's code, its stacks and the runtime's tables.</summary>
     private const long Program = 16 * 1024 * 1024;
 
+    /// <summary>The usual heap of an embedded server.</summary>
+    private const long GuestHeap = 256 * 1024 * 1024;
+
     public static ProcessMemory Own { get; } = Read();
 
     /// <summary>A sandbox may deny access to the cgroup's files, and the server must start there, too.</summary>
@@ -45,6 +48,15 @@ internal sealed record ProcessMemory(long MaxHeap, long Physical, long? High)
             Process = Math.Min(Physical - Program, MaxHeap / 2 * 3),
             Outside = Math.Max(Math.Min(Physical, (High ?? long.MaxValue) / 10 * 9) - Program - Heap, 0),
         };
+    }
+
+    /// <summary>The part for a server that shares the process with an application.</summary>
+    /// <param name="treeSize">The operator's limit for the tree, which may need a larger part; 0 if there is none.</param>
+    public ProcessMemory OfGuest(long treeSize)
+    {
+        var needed = treeSize > 0 ? MemoryLimits.HeapFor(Math.Min(treeSize, MaxHeap)) : 0;
+        var heap = Math.Clamp(needed, Math.Min(GuestHeap, MaxHeap / 4), MaxHeap);
+        return new ProcessMemory(heap, Math.Min((heap / 2 * 3) + Program, Physical), High: null);
     }
 
     private static ProcessMemory Read()

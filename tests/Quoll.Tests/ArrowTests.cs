@@ -4,6 +4,7 @@ using Quoll.Admin;
 using Quoll.Cli;
 using Quoll.Client;
 using Quoll.Core;
+using Quoll.Embedded;
 using Quoll.Extensions;
 using Quoll.Hosting;
 using Quoll.Protocol;
@@ -23,7 +24,10 @@ public class ArrowTests
         ["DistributedLock", "ServiceDiscovery", "Orleans", "Aspire.Hosting", "Aspire.Client", "OpenTelemetry", "Polly", "Akka"];
 
     private static readonly string[] Product =
-        ["Protocol", "Core", "Storage", "Hosting", "Server", "Tools", "Admin", "Client", "Recipes", "Extensions", "Testing", "Cli"];
+    [
+        "Protocol", "Core", "Storage", "Hosting", "Server", "Tools", "Admin", "Client", "Recipes", "Extensions", "Testing",
+        "Embedded", "Cli",
+    ];
 
     private static readonly Dictionary<string, string[]> Arrows = new()
     {
@@ -39,6 +43,7 @@ public class ArrowTests
         ["Client"] = ["Protocol"],
         ["Recipes"] = ["Client", "Protocol"],
         ["Extensions"] = ["Client", "Recipes", "Protocol"],
+        ["Embedded"] = ["Admin", "Server", "Core", "Extensions", "Client", "Protocol"],
         ["DistributedLock"] = ["Client", "Recipes"],
         ["ServiceDiscovery"] = ["Extensions"],
         ["Orleans"] = ["Extensions"],
@@ -53,6 +58,8 @@ public class ArrowTests
         ["HoldALock"] = ["Client", "Recipes"],
         ["AnyLock"] = ["Client", "DistributedLock"],
         ["Orders"] = ["ServiceDiscovery", "Testing"],
+        ["OwnEnsemble"] = ["Embedded"],
+        ["EmbeddedHost"] = ["Embedded"],
         ["Gateway"] = ["ServiceDiscovery"],
         ["OrleansCluster"] = ["Orleans"],
         ["AspireHost"] = ["Aspire.Hosting", "AspireVisits"],
@@ -107,7 +114,7 @@ public class ArrowTests
             typeof(Zxid).Assembly, typeof(QuorumPeer).Assembly, typeof(TxnLog).Assembly, typeof(ServerFiles).Assembly,
             typeof(ServerHost).Assembly, typeof(ZooKeeperClient).Assembly, typeof(DistributedLock).Assembly,
             typeof(ILeaderService).Assembly, typeof(BackupRun).Assembly, typeof(AdminPorts).Assembly,
-            typeof(ServeCommand).Assembly, typeof(TestEnsemble).Assembly,
+            typeof(ServeCommand).Assembly, typeof(TestEnsemble).Assembly, typeof(EmbeddedServer).Assembly,
         ];
         Repository.AssertNone(
             from assembly in assemblies

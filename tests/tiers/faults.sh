@@ -1,6 +1,7 @@
 # shellcheck shell=bash
-# The tier faults: random faults on real servers, among Quoll's, beside the last release, and beside Apache 3.9.4. The
-# nightly tier includes it. The arguments are the seed, the seconds for each mixture, and the folder for the logs.
+# The tier faults: random faults on real servers, among Quoll's, among embedded ones, beside the last release, and
+# beside Apache 3.9.4. The nightly tier includes it. The arguments are the seed, the seconds for each mixture, and the
+# folder for the logs.
 . tests/tiers/packages.sh
 
 fault_seed=$1 fault_seconds=$2 fault_logs=$PWD/$3
@@ -28,6 +29,7 @@ test_faults_beside_apache() {
 rm -rf "$fault_logs"
 build_interop || exit
 run_part faults-quoll test_faults quoll ''
+run_part faults-embedded test_faults embedded embedded
 if has_last_release; then
   run_part faults-release test_faults_beside_release
 else

@@ -7,11 +7,11 @@ namespace Quoll.Admin.Metrics;
 /// <summary>Starts to send metrics, if the environment asks for that.</summary>
 internal static class OtlpStart
 {
-    public static OtlpSender? StartSender(AdminSubject subject, ILogger logger)
+    public static OtlpSender? StartSender(AdminSubject subject, Func<string, string?> variable, ILogger logger)
     {
         var (_, counters, _, bound, loop, _) = subject;
         var environment = Environment.GetEnvironmentVariables().Keys.Cast<string>()
-            .ToDictionary(name => name, name => Environment.GetEnvironmentVariable(name) ?? "");
+            .Where(name => variable(name) is not null).ToDictionary(name => name, name => variable(name)!);
         if (ReadSettings(environment, logger) is not { } collector)
             return null;
         var report = new OtlpReport(collector, $"{Environment.MachineName}:{bound()[0].Port}", counters.Started);

@@ -45,7 +45,7 @@ internal static partial class Sources
             return BackupSource.In(data, logs ?? data);
         var read = ServerConfigReader.ReadForTool(data, Environment.GetEnvironmentVariable);
         var config = read.Config ?? throw new UsageException(string.Join('\n', read.Errors));
-        return BackupSource.In(config.Storage.DataDir, logs ?? config.Storage.LogDir) with { Server = AddressOf(config) };
+        return BackupSource.In(config.Storage.DataDir, logs ?? config.Storage.LogDir) with { Server = OwnAddress.Of(config) };
     }
 
     /// <summary>The same for a reader of everything on disk, to which no server says where the log must end.</summary>
@@ -122,14 +122,6 @@ internal static partial class Sources
     /// <summary>The moment of a state, in words.</summary>
     public static string MomentOf(RestoredState restored) =>
         $"{BackupPoint.TextOf(restored.Time)} (zxid {restored.State.LastZxid})";
-
-    /// <summary>The address at which programs on this machine reach a server.</summary>
-    public static string AddressOf(ServerConfig config)
-    {
-        var (own, port) = config.Listen.Port is { } plain ? (config.Listen.Address, plain) : (config.Tls.Address, config.Tls.Port ?? 0);
-        var isEvery = own is null || own.Equals(IPAddress.Any) || own.Equals(IPAddress.IPv6Any);
-        return $"{new IPEndPoint(isEvery ? IPAddress.Loopback : own!, port)}";
-    }
 
     // Amazon's SDK blocks while it reads an answer. Sockets can be set up for that only before the first one exists.
     private static S3Store OpenBucket(Invocation invocation, string target)

@@ -95,14 +95,14 @@ internal static class DoctorCommands
     {
         try
         {
-            return ServerAccess.Adopt(invocation, config) ?? Sources.AddressOf(config);
+            return ServerAccess.Adopt(invocation, config) ?? OwnAddress.Of(config);
         }
         catch (UsageException e)
         {
             invocation.Shell.Settings.DefaultConfiguration = null;
             findings.Add(Finding.Warn(
                 e.Message, "Check clientConfigurationFile. quoll backup needs that file to connect to the server."));
-            return Sources.AddressOf(config);
+            return OwnAddress.Of(config);
         }
     }
 

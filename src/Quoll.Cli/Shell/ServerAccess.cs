@@ -21,15 +21,6 @@ internal static class ServerAccess
         if (config?.ClientConfigurationFile is not { } file || shell.IsInteractive || shell.Connected is not null)
             return null;
         shell.Settings.DefaultConfiguration = file;
-        return shell.Settings.DefaultServer = invocation.Tls is null ? Sources.AddressOf(config) : TlsAddressOf(config);
-    }
-
-    // The certificate of a member names the host of its entry, and seldom the loopback address.
-    private static string TlsAddressOf(ServerConfig config)
-    {
-        var local = Sources.AddressOf(config.Tls.Port is null ? config : config with { Listen = new() });
-        return config.Quorum.HasOthers
-            ? $"{InitNames.Bracketed(config.Quorum.Self.Addresses[0].Host)}:{IPEndPoint.Parse(local).Port}"
-            : local;
+        return shell.Settings.DefaultServer = invocation.Tls is null ? OwnAddress.Of(config) : OwnAddress.ForTls(config);
     }
 }

@@ -1,5 +1,15 @@
 namespace Quoll.Client.Session;
 
+/// <summary>A session or an embedded server, which <see cref="PoolWatch"/> keeps alive.</summary>
+internal interface IPoolUser
+{
+    /// <summary>The wanted time between two checks of the pool.</summary>
+    TimeSpan LookEvery { get; }
+
+    /// <summary>Called on the watch's thread while the pool starts no work. It must not block.</summary>
+    void OnPoolStalled();
+}
+
 /// <summary>
 /// Keeps sessions alive while the program blocks the thread pool, which the client needs for pings, answers and timers. A separate thread
 /// checks whether the pool still starts new work. If not, it raises the pool's minimum number of threads until the pool works again. On its
@@ -7,17 +17,16 @@ namespace Quoll.Client.Session;
 /// </summary>
 internal static class PoolWatch
 {
-    private const int LooksPerTimeout = 20;
     private const int CalmLooks = 20;
     private const int MaxAtOnce = 64;
     private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(1);
     private static readonly Lock Gate = new();
-    private static readonly HashSet<SessionHost> Hosts = [];
+    private static readonly HashSet<IPoolUser> Hosts = [];
     private static readonly Given Sample = new();
     private static bool _isRunning;
 
-    public static void Add(SessionHost host)
+    public static void Add(IPoolUser host)
     {
         lock (Gate)
         {
@@ -30,7 +39,7 @@ internal static class PoolWatch
         new Thread(Run) { IsBackground = true, Name = "Quoll.Client sessions" }.UnsafeStart();
     }
 
-    public static void Remove(SessionHost host)
+    public static void Remove(IPoolUser host)
     {
         lock (Gate)
             Hosts.Remove(host);
@@ -51,9 +60,8 @@ internal static class PoolWatch
                 continue;
             }
 
-            // Leases run out by the clock, even if no pool thread can process the timer.
             foreach (var host in hosts)
-                host.BeforeCallersGoOn();
+                host.OnPoolStalled();
             ThreadPool.GetMinThreads(out var least, out _);
             (usual, raised, calm) = (raised == 0 ? least : usual, Raise(), 0);
         }
@@ -62,14 +70,14 @@ internal static class PoolWatch
             Lower(usual, raised);
     }
 
-    private static TimeSpan LookEvery(SessionHost host)
+    private static TimeSpan LookEvery(IPoolUser host)
     {
-        var every = (host.Session?.Timeout ?? host.Options.SessionTimeout) / LooksPerTimeout;
+        var every = host.LookEvery;
         return every < MinInterval ? MinInterval : every > MaxInterval ? MaxInterval : every;
     }
 
-    // Null if no client is left. The next client starts a new thread.
-    private static SessionHost[]? TryTakeHosts()
+    // Null if no user is left. The next one starts a new thread.
+    private static IPoolUser[]? TryTakeHosts()
     {
         lock (Gate)
         {

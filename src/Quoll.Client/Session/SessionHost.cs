@@ -9,8 +9,9 @@ namespace Quoll.Client.Session;
 
 /// <summary>Runs a <see cref="SessionMachine"/>: provides the lock, a clock with one timer, the connection and the thread pool. Everything
 /// happens under the one lock, which is never held while a caller's code runs.</summary>
-internal sealed class SessionHost
+internal sealed class SessionHost : IPoolUser
 {
+    private const int PoolLooksPerTimeout = 20;
     private static readonly Action<IThreadPoolWorkItem> OnThreadPool = item => ThreadPool.UnsafeQueueUserWorkItem(item, preferLocal: false);
     private static readonly TimeSpan FarewellTimeout = TimeSpan.FromSeconds(2);
     private readonly Lock _gate = new();
@@ -80,6 +81,11 @@ internal sealed class SessionHost
 
     /// <summary>Signals an expired lease. Runs before any result reaches a caller.</summary>
     public void BeforeCallersGoOn() => Session?.CheckLease();
+
+    TimeSpan IPoolUser.LookEvery => (Session?.Timeout ?? Options.SessionTimeout) / PoolLooksPerTimeout;
+
+    // Leases run out by the clock, even if no pool thread can process the timer.
+    void IPoolUser.OnPoolStalled() => BeforeCallersGoOn();
 
     public void Submit(Request request, CancellationToken cancellation)
     {

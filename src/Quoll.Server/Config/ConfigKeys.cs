@@ -42,6 +42,19 @@ internal static class ConfigKeys
         return OnlyInTheManual.GetValueOrDefault(plain, plain);
     }
 
+    /// <summary>As <see cref="Canonical"/>, for a source that ignores the case of its names.</summary>
+    public static string CanonicalInAnyCase(string name)
+    {
+        const StringComparison AnyCase = StringComparison.OrdinalIgnoreCase;
+        var plain = name.StartsWith(JavaPrefix, AnyCase) ? name[JavaPrefix.Length..] : name;
+        if (Exact.Keys.Concat(OnlyInTheManual.Keys).FirstOrDefault(key => key.Equals(plain, AnyCase)) is { } exact)
+            return Canonical(exact);
+        var prefixes = Prefixes.Select(key => key.Name).Concat(EnsembleLines.Prefixes);
+        return prefixes.FirstOrDefault(each => plain.StartsWith(each, AnyCase)) is { } prefix
+            ? prefix + plain[prefix.Length..]
+            : plain;
+    }
+
     public static ConfigKey? Find(string canonical) =>
         Exact.GetValueOrDefault(canonical)
         ?? Array.Find(Prefixes, prefix =>

@@ -2,17 +2,24 @@ namespace Quoll.Server.Config;
 
 /// <summary>The sources of a server's configuration, for its start and for each reload.</summary>
 /// <param name="file">The configuration file or its directory; null for none.</param>
-/// <param name="overrides">The settings of the command line.</param>
-/// <param name="environment">Returns the value of an environment variable.</param>
-internal sealed class ConfigSource(
-    string? file, IReadOnlyList<KeyValuePair<string, string>> overrides, Func<string, string?> environment)
+/// <param name="read">Reads such a file together with the other sources.</param>
+internal sealed class ConfigSource(string? file, Func<string?, ConfigReport> read)
 {
     private string? _path;
     private byte[] _lastValid = [];
 
+    /// <param name="file">The configuration file or its directory; null for none.</param>
+    /// <param name="overrides">The settings of the command line.</param>
+    /// <param name="environment">Returns the value of an environment variable.</param>
+    public ConfigSource(
+        string? file, IReadOnlyList<KeyValuePair<string, string>> overrides, Func<string, string?> environment)
+        : this(file, path => ServerConfigReader.Read(path, overrides, environment))
+    {
+    }
+
     public ConfigReport Read()
     {
-        var report = ServerConfigReader.Read(file, overrides, environment);
+        var report = read(file);
         _path = report.Config?.File;
         _lastValid = ReadBytes();
         return report;
@@ -23,7 +30,7 @@ internal sealed class ConfigSource(
     public async Task<ConfigReport> ReadAgainAsync(Func<Task> pause)
     {
         var bytes = ReadBytes();
-        var report = ServerConfigReader.Read(_path, overrides, environment);
+        var report = read(_path);
         if (report.Config is null)
             return report;
         await pause();
@@ -35,10 +42,12 @@ internal sealed class ConfigSource(
         }
 
         _lastValid = bytes;
-        var overridden = report.Stated.Where(at => at.File == _path && at.Line is not null)
-            .Where(line => ReloadableKeys.Contains(line.Key) && report.Find(line.Key) is { FromCommandLine: true });
-        foreach (var line in overridden)
-            report.Warn(line, $"{line.Key} has no effect: the command line overrides it");
+        foreach (var line in report.Stated.Where(at => at.File == _path && at.Line is not null))
+        {
+            if (ReloadableKeys.Contains(line.Key) && report.Find(line.Key) is { IsOverride: true } winner)
+                report.Warn(line, $"{line.Key} has no effect: the {winner.File ?? "command line"} overrides it");
+        }
+
         return report;
     }
 

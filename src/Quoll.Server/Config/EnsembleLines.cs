@@ -11,7 +11,9 @@ namespace Quoll.Server.Config;
 /// </summary>
 internal static class EnsembleLines
 {
-    public static bool IsOne(string key) => KeyTraits.Has(["server.", "group.", "weight."], key);
+    public static readonly string[] Prefixes = ["server.", "group.", "weight."];
+
+    public static bool IsOne(string key) => KeyTraits.Has(Prefixes, key);
 
     public static ServerConfig Apply(ServerConfig config, IReadOnlyList<Setting> lines, ConfigReport report)
     {

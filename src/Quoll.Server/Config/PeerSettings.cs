@@ -12,7 +12,10 @@ internal static class PeerSettings
     /// <summary>The memory that .NET lets the heap take: the machine's, or three quarters of a container's.</summary>
     public static long Heap => ProcessMemory.Own.MaxHeap;
 
-    public static PeerOptions Of(ServerConfig config) => Of(config, ProcessMemory.Own.Divide(config.Limits.TreeSize));
+    public static PeerOptions Of(ServerConfig config) => Of(config, ProcessShare.Whole);
+
+    public static PeerOptions Of(ServerConfig config, ProcessShare share) =>
+        Of(config, share.Memory(config.Limits.TreeSize).Divide(config.Limits.TreeSize));
 
     private static PeerOptions Of(ServerConfig config, MemoryLimits memory) => config.Peer with
     {

@@ -22,7 +22,14 @@ internal static class ServerConfigReader
     /// <param name="environment">Returns the value of an environment variable; null for none.</param>
     public static ConfigReport Read(
         string? file, IReadOnlyList<KeyValuePair<string, string>> overrides, Func<string, string?>? environment = null) =>
-        Read(file, overrides, environment ?? (_ => null), isTool: false);
+        Read(file, [.. overrides.Select(OfCommandLine)], environment ?? (_ => null), isTool: false);
+
+    /// <summary>Reads the configuration of a server inside an application, whose environment is not the server's.</summary>
+    /// <param name="file">The configuration file or its directory; null for none.</param>
+    /// <param name="added">The application's settings, and further defaults.</param>
+    /// <param name="check">Adds further problems. It also runs if there are errors already.</param>
+    public static ConfigReport ReadEmbedded(string? file, Setting[] added, Action<ServerConfig, ConfigReport> check) =>
+        Read(file, added, ProcessShare.Guest.Variable, isTool: false, check);
 
     /// <summary>
     /// Reads the configuration of a server for a tool. The tool serves nobody, so Java properties that the server refuses are warnings.
@@ -30,8 +37,12 @@ internal static class ServerConfigReader
     public static ConfigReport ReadForTool(string file, Func<string, string?> environment) =>
         Read(file, [], environment, isTool: true);
 
+    private static Setting OfCommandLine(KeyValuePair<string, string> set) =>
+        new(ConfigKeys.Canonical(set.Key.Trim()), set.Value.Trim(), null, null) { IsOverride = true };
+
     private static ConfigReport Read(
-        string? file, IReadOnlyList<KeyValuePair<string, string>> overrides, Func<string, string?> environment, bool isTool)
+        string? file, Setting[] added, Func<string, string?> environment, bool isTool,
+        Action<ServerConfig, ConfigReport>? check = null)
     {
         var report = new ConfigReport();
         var path = file is null ? null : Path.GetFullPath(Directory.Exists(file) ? Path.Combine(file, "zoo.cfg") : file);
@@ -40,10 +51,7 @@ internal static class ServerConfigReader
         // A script that exists but cannot be read may be the one that demands a login.
         report.Errors.AddRange(report.Warnings.Where(said => !isTool && said.Line is null && File.Exists(said.File)));
         var lines = path is null ? [] : ReadFile(path, report);
-        settings.AddRange([.. lines, .. MissingLines(environment("ZOO_CFG_EXTRA") ?? "", lines)]);
-        foreach (var (key, value) in overrides)
-            settings.Add(new Setting(ConfigKeys.Canonical(key.Trim()), value.Trim(), null, null) { FromCommandLine = true });
-
+        settings.AddRange([.. lines, .. MissingLines(environment("ZOO_CFG_EXTRA") ?? "", lines), .. added]);
         report.Stated = [.. settings.Select(InStandardSpelling)];
         report.Given = [.. EmptyValues.Interpret(new Precedence(report, isTool).Choose(), report)];
         var config = Defaults(path);
@@ -63,6 +71,7 @@ internal static class ServerConfigReader
         var errors = report.Errors.Count;
         config = EnsembleLines.Apply(config, WithDynamicFile(config, members, report), report);
         config = CrossChecks.Complete(config, hasValidMembers: report.Errors.Count == errors, report);
+        check?.Invoke(config, report);
         report.Config = report.Errors.Count == 0 ? config : null;
         return report;
     }
@@ -202,7 +211,7 @@ internal static class ServerConfigReader
         // Apache's server uses the default in place of a property that it cannot parse. It has no key logLevel.
         var apacheStarts = key.Source is ApacheSource.FileOrFlag or ApacheSource.FlagOnly
             || setting is { Standing: not Standing.Certain } or { Key: "logLevel" };
-        var isError = !apacheStarts || setting.FromCommandLine || key.Danger != KeyDanger.None;
+        var isError = !apacheStarts || setting.IsOverride || key.Danger != KeyDanger.None;
         report.Warnings.RemoveAll(said => (said.Key, said.File, said.Line) == (key.Name, setting.File, setting.Line));
         report.Add(setting, isError ? problem : $"{problem}. The default applies", isError);
         return isError ? config : config with { InvalidKeys = config.InvalidKeys.Add(setting.Key, problem) };

@@ -116,6 +116,15 @@ internal sealed class Network : IDisposable
         await _accepted.AbortAllAsync();
     }
 
+    /// <summary>Ends the accepted connections and the election of a server that has failed.</summary>
+    public async Task AbortAsync()
+    {
+        var aborted = _accepted.AbortAllAsync();
+        if (_ensemble is var (ports, _, _))
+            await ports.DisposeAsync();
+        await aborted;
+    }
+
     public void Dispose()
     {
         _open.Dispose();

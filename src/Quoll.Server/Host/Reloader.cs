@@ -15,6 +15,9 @@ namespace Quoll.Server.Host;
 /// <param name="logger">Receives the results.</param>
 internal sealed class Reloader(ConfigSource source, ServerConfig first, Func<bool> takeSignal, ILogger logger)
 {
+    /// <summary>The category of the log for reloads.</summary>
+    public const string LogCategory = "Quoll.Server.Reload";
+
     private const int MaxListed = 100;
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(250);
@@ -25,6 +28,9 @@ internal sealed class Reloader(ConfigSource source, ServerConfig first, Func<boo
     /// <summary>The configuration of the start, with all reloads.</summary>
     public ServerConfig Config { get; private set; } = first;
 
+    /// <summary>The time that the sources need to notice a changed file, if they keep a copy of it.</summary>
+    public TimeSpan SourcesLag { get; init; }
+
     /// <summary>Serves reloads until the token is cancelled, or the peer fails.</summary>
     public async Task RunAsync(ServerHost host, CancellationToken stop)
     {
@@ -34,6 +40,7 @@ internal sealed class Reloader(ConfigSource source, ServerConfig first, Func<boo
             var requests = TakeRequests();
             if (!takeSignal() && requests.Count == 0)
                 continue;
+            await Task.Delay(SourcesLag, stop);
             var result = await ReloadAsync(host, stop);
             foreach (var line in result.Lines)
             {

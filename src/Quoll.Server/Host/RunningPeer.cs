@@ -71,6 +71,9 @@ internal sealed class RunningPeer
     /// <summary>Completes with the reason if the disk has failed, or an invariant was broken.</summary>
     public Task<Exception> Failed => _failed.Task;
 
+    /// <summary>True once no thread of the peer can write to the directory any more.</summary>
+    public bool HasStopped { get; private set; }
+
     /// <summary>From here on, any thread that posts an input may run the peer.</summary>
     public void Start()
     {
@@ -109,6 +112,7 @@ internal sealed class RunningPeer
         await Loop.PostAsync(peer => peer.OnStopping());
         var zxid = await Loop.AskAsync(peer => peer.LastProcessed.ToString());
         _snapshots.Dispose();
+        HasStopped = true;
         _context.Logger.Stopped(zxid);
     }
 
@@ -131,28 +135,34 @@ internal sealed class RunningPeer
 
     private void CheckTreeLimit(PeerOptions options)
     {
-        if (MemoryLimits.Of(PeerSettings.Heap).TreeSize is var safe && options.Memory.TreeSize > safe)
-            _context.Logger.TreeLimitIsUnsafe(safe >> 10, PeerSettings.Heap >> 20);
+        var heap = _context.Share.Memory(options.Memory.TreeSize).MaxHeap;
+        if (MemoryLimits.Of(heap).TreeSize is var safe && options.Memory.TreeSize > safe)
+            _context.Logger.TreeLimitIsUnsafe(safe >> 10, heap >> 20);
     }
 
     private PeerLoop CreateLoop()
     {
-        var (config, logger, refusals) = (_context.Config, _context.Logger, _context.Refusals);
+        var (config, refusals) = (_context.Config, _context.Refusals);
         var options = new SchedulerOptions
         {
             MaxFrame = config.Limits.MaxFrame,
             MaxReceived = Options.Memory.Received,
             Timeout = (long)config.Listen.SessionlessTimeout.TotalMilliseconds,
         };
-        if (ProcessMemory.Own.WhyHighIsUnknown is { } why)
-            logger.MemoryHighUnknown(why);
-        var heapLimit = new SoftHeapLimit(ProcessMemory.Own, logger, SoftHeapLimit.TrySet);
         return new PeerLoop(_peer, options, _log, _snapshots, _context.OnNotice, Fail)
         {
-            OnStep = () => heapLimit.Look(_peer.Serves, _peer.Introspection.Tree.Size, _peer.Outbox.Memory.OffHeap),
+            OnStep = _context.Share.OwnsHeap ? CreateHeapLimit() : null,
             OnAudited = refusals.Take,
             Tickets = KerberosAcceptor.Open(config.Sasl, ReplayCache.In(config.Storage.DataDir)),
         };
+    }
+
+    private Action CreateHeapLimit()
+    {
+        if (ProcessMemory.Own.WhyHighIsUnknown is { } why)
+            _context.Logger.MemoryHighUnknown(why);
+        var limit = new SoftHeapLimit(ProcessMemory.Own, _context.Logger, SoftHeapLimit.TrySet);
+        return () => limit.Look(_peer.Serves, _peer.Introspection.Tree.Size, _peer.Outbox.Memory.OffHeap);
     }
 
     private void Report(DiskCompletion completion) => Loop.Report(completion);
@@ -187,6 +197,8 @@ internal sealed class RunningPeer
         }
         finally
         {
+            // The process may live on for a while. Until its end, a leader would go on leading, with frozen data.
+            Loop.Silence();
             _failed.TrySetResult(e);
         }
     }

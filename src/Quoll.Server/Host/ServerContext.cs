@@ -20,6 +20,8 @@ internal sealed class ServerContext(ServerConfig config, ILoggerFactory loggers)
 
     public ILoggerFactory Loggers { get; } = loggers;
 
+    public ProcessShare Share { get; init; } = ProcessShare.Whole;
+
     public ILogger Logger { get; } = new RepeatLimit(loggers.CreateLogger("Quoll.Server"), () => PeerLoop.Now);
 
     public RefusalLog Refusals { get; } = new(loggers.CreateLogger("Quoll.Server.Clients"));

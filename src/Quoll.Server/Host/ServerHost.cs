@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Quoll.Hosting;
 using Quoll.Server.Config;
+using Quoll.Server.Loop;
 using Quoll.Server.Status;
 using Quoll.Server.Tls;
 using Quoll.Storage;
@@ -24,17 +25,20 @@ internal sealed class ServerHost : IAsyncDisposable
     /// <summary>Null unless systemd waits for the server's reports.</summary>
     private readonly ServiceManager? _service;
 
+    private bool _isClosed;
+
     public ServerHost(ServerParts parts, IAsyncDisposable admin)
     {
         (_parts, _admin, _logger) = (parts, admin, parts.Context.Logger);
         _founding = new FoundingWatch(parts);
         var tick = TimeSpan.FromMilliseconds(Math.Clamp(parts.Peer.Options.TickTime / 4, 10, 500));
         _timers.Add(new Timer(_ => Tick(), null, tick, tick));
-        _timers.Add(new Timer(_ => _ = TrimAsync(), null, HeapTrimmer.Interval, HeapTrimmer.Interval));
+        if (parts.Context.Share.OwnsHeap)
+            _timers.Add(new Timer(_ => _ = TrimAsync(), null, HeapTrimmer.Interval, HeapTrimmer.Interval));
         var purge = new SerialJob(PurgeAsync);
         _purging = new Timer(_ => _ = purge.RequestAsync());
         SchedulePurges();
-        _service = ServiceManager.Start(Environment.GetEnvironmentVariable, parts.AskStatusAsync);
+        _service = ServiceManager.Start(parts.Context.Share.Variable, parts.AskStatusAsync);
     }
 
     /// <inheritdoc cref="RunningPeer.Failed"/>
@@ -46,13 +50,15 @@ internal sealed class ServerHost : IAsyncDisposable
     /// <summary>The configuration in force.</summary>
     public ServerConfig Config => _parts.Context.Current();
 
+    public PeerLoop Loop => _parts.Peer.Loop;
+
     public RevokedList Revoked => _parts.Certificates.Revoked.InForce;
 
     /// <summary>Applies the <see cref="ReloadableKeys"/>. Returns the number of connections that it closes.</summary>
     public async Task<int> ReloadAsync(ServerConfig next)
     {
         var storage = Config.Storage;
-        var closed = await _parts.Peer.ChangeOptionsAsync(PeerSettings.Of(next));
+        var closed = await _parts.Peer.ChangeOptionsAsync(PeerSettings.Of(next, _parts.Context.Share));
         closed += _parts.Certificates.Revoked.Reload(next.Tls.RevokedFile);
         _parts.Context.OnReloaded(next);
         if (Config.Storage != storage)
@@ -80,7 +86,17 @@ internal sealed class ServerHost : IAsyncDisposable
         await DisposeAsync();
         await _parts.Network.CloseAsync();
         await _admin.DisposeAsync();
+        _isClosed = true;
         await _parts.Peer.StopAsync();
+    }
+
+    /// <summary>Closes the connections and the ports for HTTP after a failure, for a process that does not end at once.</summary>
+    public async Task AbortAsync()
+    {
+        if (_isClosed)
+            return;
+        await _parts.Network.AbortAsync();
+        await _admin.DisposeAsync();
     }
 
     /// <summary>Ends the regular work.</summary>

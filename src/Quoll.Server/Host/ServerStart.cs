@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
 using Quoll.Server.Audit;
 using Quoll.Server.Config;
@@ -12,12 +13,13 @@ using Quoll.Storage;
 namespace Quoll.Server.Host;
 
 /// <summary>Builds the parts of a server in order. Owns those with files or ports, also if the start fails.</summary>
-internal sealed class ServerStart(ServerConfig config, ILoggerFactory loggers) : IDisposable
+internal sealed class ServerStart(ServerConfig config, ILoggerFactory loggers, ProcessShare share) : IDisposable
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
-    private readonly ServerContext _context = new(config, loggers);
+    private readonly ServerContext _context = new(config, loggers) { Share = share };
     private readonly Stack<IDisposable> _owned = [];
     private volatile PeerLoop? _loop;
+    private RunningPeer? _running;
 
     /// <summary>Checks the settings and binds the ports. Only then does it recover the data, which may write.</summary>
     /// <param name="openAdmin">Opens the ports for HTTP. The host closes them first when it stops.</param>
@@ -48,8 +50,17 @@ internal sealed class ServerStart(ServerConfig config, ILoggerFactory loggers) :
 
     public void Dispose()
     {
+        // Unless the peer has stopped in order, a write may still be under way. Its directory then stays locked until
+        // the process ends.
+        var abandoned = _running is { HasStopped: false } ? _running : null;
+        abandoned?.Loop.Silence();
         while (_owned.TryPop(out var part))
-            part.Dispose();
+        {
+            if (part == abandoned?.Directory)
+                _ = GCHandle.Alloc(part);
+            else
+                part.Dispose();
+        }
     }
 
     private async Task<(ServerParts Parts, List<Port> Ports)> BuildAsync(CancellationToken stop)
@@ -71,11 +82,13 @@ internal sealed class ServerStart(ServerConfig config, ILoggerFactory loggers) :
                 throw new StorageException($"the data directory is in use by another server: {writer}. Stop it first");
 
             var disk = new FileDisk { DirectoryNotSynced = _context.Logger.DirectoryNotSynced };
-            var peer = new RunningPeer(_context, Own(new DataDirectory(config.Storage, disk)), PeerSettings.Of(config));
+            var directory = Own(new DataDirectory(config.Storage, disk));
+            var peer = new RunningPeer(_context, directory, PeerSettings.Of(config, share));
             _loop = peer.Loop;
             OpenAudit();
             var network = Own(new Network(_context, peer, certificates, config.Quorum.Ensemble?.Version ?? 0));
             peer.Start();
+            _running = peer;
             return (new ServerParts(_context, peer, network, certificates), ports);
         }
         catch (StorageException e) when (e.LastResort is not null)

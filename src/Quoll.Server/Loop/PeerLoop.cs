@@ -40,7 +40,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
     private (long At, long Busy) _lastLook;
     private Instant? _timerFiresAt;
     private long _lastSynced;
-    private bool _failed;
+    private volatile bool _failed;
 
     public PeerLoop(
         QuorumPeer peer, SchedulerOptions options, LogThread log, SnapshotThread snapshots, Action<Notice> onNotice,
@@ -127,10 +127,20 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
     /// <summary>Queues an input for a thread that is in <see cref="Run"/>, or calls it soon.</summary>
     public void Enqueue(in Input input) => _inbox.Enqueue(input);
 
-    /// <summary>Ends the server: the peer sends nothing more.</summary>
+    /// <summary>Lets the peer learn the time, without the thread pool and without running it on this thread.</summary>
+    public void Nudge()
+    {
+        Enqueue(new Input(InputKind.Ask, new Question(() => { }, () => { })));
+        Helper?.Invoke();
+    }
+
+    /// <summary>The peer takes no more inputs, and so sends nothing more.</summary>
+    public void Silence() => _failed = true;
+
+    /// <summary>Silences the peer, and ends the server.</summary>
     public void Fail(Exception e)
     {
-        _failed = true;
+        Silence();
         _onFailure(e);
     }
 
@@ -204,7 +214,11 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         }
     }
 
-    void IThreadPoolWorkItem.Execute() => Run();
+    void IThreadPoolWorkItem.Execute()
+    {
+        ProcessShare.UseInvariantCulture();
+        Run();
+    }
 
     private bool HasWork => !_inbox.IsEmpty || (Clients.HasMore && !_failed);
 

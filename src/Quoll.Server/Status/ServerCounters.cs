@@ -127,7 +127,8 @@ internal sealed class ServerCounters
 
     private static string Built => BuildFact("BuiltOn") is { } time ? $", built on {time} UTC" : "";
 
-    // The build puts these into the program. Another program that hosts a server has none.
-    private static string? BuildFact(string key) => Assembly.GetEntryAssembly()
-        ?.GetCustomAttributes<AssemblyMetadataAttribute>().FirstOrDefault(fact => fact.Key == key)?.Value;
+    // The build puts these into the program. For an embedded server, the packed library has the version.
+    private static string? BuildFact(string key) => new[] { Assembly.GetEntryAssembly(), typeof(ServerCounters).Assembly }
+        .SelectMany(assembly => assembly?.GetCustomAttributes<AssemblyMetadataAttribute>() ?? [])
+        .FirstOrDefault(fact => fact.Key == key)?.Value;
 }

@@ -114,7 +114,7 @@ public sealed class SnapshotRestoreTests
         return (await client.SetAsync("/", "changed")).Mzxid;
     }
 
-    private static async Task<(HttpStatusCode Status, byte[] Body)> SendAsync(
+    internal static async Task<(HttpStatusCode Status, byte[] Body)> SendAsync(
         int port, string command, byte[]? upload = null, string? password = ServerProcess.SuperPassword)
     {
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}/commands/") };

@@ -22,12 +22,14 @@ public sealed class NewUser : IDisposable
     private readonly Lazy<Task<string>> _feed;
     private readonly Lazy<Task<string>> _program;
     private readonly Lazy<Task<string>> _trimmed;
+    private readonly Lazy<Task> _submodule;
 
     public NewUser()
     {
         _feed = new(PackAsync);
         _program = new(BuildAsync);
         _trimmed = new(PublishAsync);
+        _submodule = new(AddSubmoduleAsync);
     }
 
     /// <summary>The repository's directory.</summary>
@@ -69,13 +71,41 @@ public sealed class NewUser : IDisposable
     /// <summary>Builds the same service for .NET 8, with references to the projects of a submodule.</summary>
     public async Task<string> ServiceFromSubmoduleAsync()
     {
+        await _submodule.Value;
+        var project = WriteService("shop/src/orders", "net8.0", SubmoduleReference);
+        return (await BuildWithRuntimesAsync(project))(8);
+    }
+
+    /// <summary>Builds the sample of <c>docs/program/embedded.md</c> with the packages.</summary>
+    public async Task<string> OwnEnsembleFromPackagesAsync()
+    {
+        var project = WriteOwnEnsemble("own-ensemble", """<PackageReference Include="Quoll.Embedded" Version="*" />""");
+        await WriteFeedAsync(project);
+        await DotNetAsync(project, "build", OneProcess);
+        return Path.Combine(project, "bin/Debug/net10.0/program");
+    }
+
+    /// <summary>Builds the same sample with a reference to the project in a submodule.</summary>
+    public async Task<string> OwnEnsembleFromSubmoduleAsync()
+    {
+        await _submodule.Value;
+        var project = WriteOwnEnsemble("shop/src/own-ensemble", SubmoduleReference("Quoll.Embedded"));
+        await DotNetAsync(project, "build", OneProcess);
+        return Path.Combine(project, "bin/Debug/net10.0/program");
+    }
+
+    private static string SubmoduleReference(string name) =>
+        $"""<ProjectReference Include="../quoll/src/{name}/{name}.csproj" />""";
+
+    private async Task AddSubmoduleAsync()
+    {
         const string AddSubmodule = """
             origin=$0
             # A release is a commit. Otherwise the test must see changes that are not committed.
             if [ -z "${QUOLL_RELEASE-}" ]; then
               origin=$PWD/origin
               git init --quiet origin
-              (cd "$0" && tar --create --exclude=Quoll.Console src build *.props .editorconfig) | tar -x -C origin
+              (cd "$0" && tar --create --exclude=node_modules src build *.props .editorconfig) | tar -x -C origin
               git -C origin add .
               git -C origin -c user.name=test -c user.email=test@example.com -c commit.gpgsign=false commit -qm sources
             fi
@@ -84,11 +114,8 @@ public sealed class NewUser : IDisposable
             touch shop/src/quoll.all-runtimes
             """;
         Prerequisites.Require("git");
-        using (var git = ClientProgram.Start(new ProcessStartInfo("sh", ["-euc", AddSubmodule, Root]) { WorkingDirectory = _directory }))
-            await git.FinishAsync();
-        var project = WriteService(
-            "shop/src/orders", "net8.0", name => $"""<ProjectReference Include="../quoll/src/{name}/{name}.csproj" />""");
-        return (await BuildWithRuntimesAsync(project))(8);
+        using var git = ClientProgram.Start(new ProcessStartInfo("sh", ["-euc", AddSubmodule, Root]) { WorkingDirectory = _directory });
+        await git.FinishAsync();
     }
 
     /// <summary>Writes a project of one file, and returns its directory.</summary>
@@ -111,15 +138,24 @@ public sealed class NewUser : IDisposable
             Directory.Delete(version, recursive: true);
     }
 
-    private string WriteService(string directory, string frameworks, Func<string, string> reference)
+    private string WriteService(string directory, string frameworks, Func<string, string> reference) => WriteSample(
+        "Orders", directory, $"<TargetFrameworks>{frameworks}</TargetFrameworks>",
+        reference("Quoll.ServiceDiscovery") + reference("Quoll.Testing"));
+
+    private string WriteOwnEnsemble(string directory, string reference) => WriteSample(
+        "OwnEnsemble", directory,
+        "<TargetFramework>net10.0</TargetFramework><NoWarn>QUOLL002</NoWarn><Nullable>enable</Nullable>"
+        + "<InvariantGlobalization>true</InvariantGlobalization>", reference);
+
+    private string WriteSample(string sample, string directory, string properties, string references)
     {
         var project = Directory.CreateDirectory(Path.Combine(_directory, directory)).FullName;
-        foreach (var file in Directory.GetFiles(Path.Combine(Root, "samples/Orders"), "*.cs"))
+        foreach (var file in Directory.GetFiles(Path.Combine(Root, "samples", sample), "*.cs"))
             File.Copy(file, Path.Combine(project, Path.GetFileName(file)));
         File.WriteAllText(Path.Combine(project, "program.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk.Web">
-              <PropertyGroup><TargetFrameworks>{frameworks}</TargetFrameworks><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
-              <ItemGroup>{reference("Quoll.ServiceDiscovery")}{reference("Quoll.Testing")}</ItemGroup>
+              <PropertyGroup>{properties}<ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
+              <ItemGroup>{references}</ItemGroup>
             </Project>
             """);
         return project;

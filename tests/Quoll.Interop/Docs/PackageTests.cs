@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Quoll.Interop.Clients;
+using Quoll.Interop.Embedded;
 using Quoll.Interop.Manual;
 using Quoll.Interop.Recipes;
 using Quoll.Interop.Servers;
@@ -18,6 +19,10 @@ public sealed class PackageTests(RecipeServers servers, NewUser user)
     [EachServer]
     public async Task A_trimmed_program_with_its_own_runtime_is_published_without_a_warning_and_runs(ServerKind kind) =>
         await HoldsALockAsync(await user.TrimmedAsync(), kind);
+
+    [Fact]
+    public async Task Three_copies_of_a_service_form_their_own_ensemble_with_packages() =>
+        await LifeTests.DemonstratesAsync(await user.OwnEnsembleFromPackagesAsync(), "127.0.11.3");
 
     private async Task HoldsALockAsync(string program, ServerKind kind)
     {

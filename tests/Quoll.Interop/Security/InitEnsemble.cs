@@ -14,13 +14,14 @@ internal sealed class InitEnsemble : IAsyncDisposable
 {
     private readonly TempDirectory _home = new();
 
-    public InitEnsemble()
+    /// <param name="program">See <see cref="ServerPlace.Program"/>.</param>
+    public InitEnsemble(string[]? program = null)
     {
         var port = LoopbackPorts.Free();
         Servers =
         [
             .. Enumerable.Range(1, 3).Select(id => new ServerPlace(IPAddress.Parse($"127.0.7.{id}")) { Port = port })
-                .Select(place => ServerProcess.Create(ServerKind.Quoll, place)),
+                .Select(place => ServerProcess.Create(ServerKind.Quoll, place with { Program = program })),
         ];
     }
 

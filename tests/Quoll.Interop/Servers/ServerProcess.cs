@@ -42,7 +42,8 @@ internal sealed class ServerProcess : IAsyncDisposable
 
     public ServerKind Kind { get; private set; }
 
-    public ServerPlace Place { get; }
+    /// <summary>Its program may be changed for the next start.</summary>
+    public ServerPlace Place { get; set; }
 
     public int Port { get; }
 
@@ -212,6 +213,8 @@ internal sealed class ServerProcess : IAsyncDisposable
     public void Suspend() => Signals.Suspend(_process!);
 
     public void Resume() => Signals.Resume(_process!);
+
+    public HashSet<int> ListeningPorts() => ProcFiles.ListeningPorts(_process!.Id);
 
     /// <summary>The number of open sockets.</summary>
     public int OpenSockets() => ProcFiles.Sockets(_process!.Id);

@@ -100,11 +100,12 @@ public sealed class OddNameTests : IAsyncLifetime
         Assert.Empty(Directory.GetFiles(_files.Path));
     }
 
+    // Until the shell shows its prompt, the terminal itself edits what is typed: a backspace would erase a Tab.
     private static async Task RunAsync(Terminal terminal, string keys, string printed)
     {
         terminal.Type(keys);
         terminal.Press("Enter");
-        await terminal.UntilContainsAsync(printed);
+        await terminal.UntilPromptFollowsAsync(printed);
     }
 
     private Terminal Open(params string[] command)

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Shell;
@@ -36,6 +37,11 @@ internal sealed class Terminal : IDisposable
     public Task UntilContainsAsync(string text) => Deadline.UntilAsync(
         WaitTimeout, $"a screen with '{text}', instead of\n{Screen()}",
         () => Task.FromResult(Screen().Contains(text, StringComparison.Ordinal)));
+
+    /// <summary>Waits until a command has printed this line, and a shell asks for the next command.</summary>
+    public Task UntilPromptFollowsAsync(string line) => Deadline.UntilAsync(
+        WaitTimeout, $"a prompt after '{line}'",
+        () => Task.FromResult(Regex.IsMatch(Screen(), $@"{Regex.Escape(line)}\n.*[#$%>\]]\z")), Screen);
 
     /// <summary>Waits until the program has ended, and the terminal with it.</summary>
     public Task UntilGoneAsync() => Deadline.UntilAsync(

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
 using Quoll.Client;
 using Quoll.Testing;
@@ -71,17 +72,27 @@ public sealed class ConfigurationTests : IDisposable
         await using var zk = await Ensembles.StartAsync();
         await using var client = zk.CreateClient();
         await FillAsync(client);
-        using var configuration = (ConfigurationRoot)Read(zk);
+        var refused = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var logs = LoggerFactory.Create(logging => logging.AddFakeLogging(fake => fake.OutputSink = line =>
+        {
+            if (line.Contains("was not updated: the znode does not exist", StringComparison.Ordinal))
+                refused.TrySetResult();
+        }));
+        using var configuration = (ConfigurationRoot)Read(zk, logs: logs);
 
         await client.CommitAsync(
             new Transaction().Delete("/config/Colour").Delete("/config/Limits/Items").Delete("/config/Limits").Delete("/config"));
-        await client.CommitAsync(new Transaction().Create("/config").Create("/config/Colour", "green"u8.ToArray()));
-        var changed = new TaskCompletionSource();
-        using var watching = ChangeToken.OnChange(configuration.GetReloadToken, () => changed.TrySetResult());
-        if (configuration["Colour"] == "blue")
-            await changed.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        await refused.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        Assert.Equal(("blue", "10"), (configuration["Colour"], configuration["Limits:Items"]));
 
-        Assert.Equal("green", configuration["Colour"]);
+        var changed = new TaskCompletionSource<string>();
+        using var watching = ChangeToken.OnChange(configuration.GetReloadToken, () =>
+        {
+            if (configuration["Colour"] is { } colour)
+                changed.TrySetResult(colour);
+        });
+        await client.CommitAsync(new Transaction().Create("/config").Create("/config/Colour", "green"u8.ToArray()));
+        Assert.Equal("green", await changed.Task.WaitAsync(TimeSpan.FromSeconds(20)));
     }
 
     [Fact]
@@ -218,14 +229,15 @@ public sealed class ConfigurationTests : IDisposable
 
     private IConfigurationRoot Read(
         TestEnsemble zk, Action<IConfiguration>? check = null, bool isOptional = false, bool follows = true,
-        Func<string, int, CancellationToken, ValueTask<Stream>>? connect = null) => new ConfigurationBuilder()
+        Func<string, int, CancellationToken, ValueTask<Stream>>? connect = null, ILoggerFactory? logs = null) =>
+        new ConfigurationBuilder()
         .AddZooKeeper("/config", options =>
         {
             options.Client.ConnectionString = zk.ConnectionString;
             options.Client.Adjust = client => client with { Connect = connect ?? zk.ConnectAsync };
             options.LoadTimeout = TimeSpan.FromSeconds(2);
             options.LastGoodCopy = _copy;
-            options.Check = check;
+            (options.Check, options.LoggerFactory) = (check, logs);
             (options.Optional, options.ReloadOnChange) = (isOptional, follows);
         })
         .Build();

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Quoll.Interop.Clients;
+using Quoll.Interop.Embedded;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Ensembles.RandomFaults;
@@ -9,8 +10,10 @@ namespace Quoll.Interop.Ensembles.RandomFaults;
 public sealed class RandomFaultTests : IDisposable
 {
     private const string Apache = "apache";
+    private const string Embedded = "embedded";
 
-    // What the servers with even numbers run: Apache's server, or the Quoll program with this path.
+    // What the servers with even numbers run: Apache's server, or the Quoll program with this path. With "embedded",
+    // all servers run inside applications.
     private static readonly string? Beside = Variable("BESIDE");
     private static readonly int Voters = Number("SERVERS", 3);
     private static readonly int Seed = Number("SEED", 1);
@@ -62,7 +65,7 @@ public sealed class RandomFaultTests : IDisposable
         Observers = [KindOf(Voters + 1)],
         Settings = FaultInjector.Settings,
         NamesClientPorts = true,
-        Places = number => lan.PlaceOf(number) with { Program = OtherAt(number) is null or Apache ? null : [Beside!] },
+        Places = number => lan.PlaceOf(number) with { Program = ProgramAt(number) },
         Environment = number => _disks[number - 1].Environment,
 
         // docs/reference/ensembles.md requires this setting of Apache's servers.
@@ -71,6 +74,9 @@ public sealed class RandomFaultTests : IDisposable
     };
 
     private static string? OtherAt(int number) => number % 2 == 0 ? Beside : null;
+
+    private static string[]? ProgramAt(int number) =>
+        Beside == Embedded ? Application.Program : OtherAt(number) is null or Apache ? null : [Beside!];
 
     private static ServerKind KindOf(int number) => OtherAt(number) == Apache ? ServerKind.Apache : ServerKind.Quoll;
 

@@ -1,0 +1,13 @@
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Quoll.Embedded;
+
+/// <summary>Gives the answer of the admin server's <c>/readyz</c>.</summary>
+internal sealed class ServerHealthCheck(EmbeddedServer server) : IHealthCheck
+{
+    public async Task<HealthCheckResult> CheckHealthAsync(
+        HealthCheckContext context, CancellationToken cancellationToken = default) =>
+        await server.WhyNotReadyAsync().WaitAsync(cancellationToken).ConfigureAwait(false) is { } why
+            ? new HealthCheckResult(context.Registration.FailureStatus, $"The Quoll server serves no clients: {why}.")
+            : HealthCheckResult.Healthy("The Quoll server serves clients.");
+}

@@ -1,0 +1,27 @@
+using System.Globalization;
+
+namespace Quoll.Server;
+
+/// <summary>What a server may assume about its process, which is its own or that of an application.</summary>
+/// <param name="Memory">Returns the server's memory for the operator's limit of the tree, or for 0 without one.</param>
+/// <param name="Variable">Returns the value of an environment variable that is meant for the server.</param>
+/// <param name="OwnsHeap">The server may force collections, and set the limit of the heap.</param>
+internal sealed record ProcessShare(Func<long, ProcessMemory> Memory, Func<string, string?> Variable, bool OwnsHeap)
+{
+    /// <summary>The share of <c>quoll serve</c>.</summary>
+    public static ProcessShare Whole { get; } =
+        new(_ => ProcessMemory.Own, Environment.GetEnvironmentVariable, OwnsHeap: true);
+
+    /// <summary>The share of an embedded server. Variables such as <c>NOTIFY_SOCKET</c> are the application's.</summary>
+    public static ProcessShare Guest { get; } = new(tree => ProcessMemory.Own.OfGuest(tree), _ => null, OwnsHeap: false);
+
+    /// <summary>
+    /// Keeps an application's culture out of the server, whose numbers other programs parse. The setting flows to the
+    /// threads, timers and tasks that the caller starts, and ends with the calling async method or work item.
+    /// </summary>
+    public static void UseInvariantCulture()
+    {
+        if (CultureInfo.CurrentCulture != CultureInfo.InvariantCulture)
+            CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
+    }
+}

@@ -1,0 +1,65 @@
+using System.Globalization;
+using Quoll.Client;
+using Quoll.EmbeddedHost;
+using Quoll.Protocol;
+
+// As in Sweden, so that a number which the server formats in the application's culture is wrong.
+var culture = (CultureInfo)CultureInfo.InvariantCulture.Clone();
+(culture.NumberFormat.NegativeSign, culture.NumberFormat.NumberDecimalSeparator) = ("\u2212", ",");
+CultureInfo.DefaultThreadCurrentCulture = culture;
+
+var firstVariables = Variables();
+if (args is ["restarts", var count, .. var rest])
+    await Restarts.RunAsync(int.Parse(count, CultureInfo.InvariantCulture), () => Build(rest));
+else
+    await Build(args).RunAsync();
+
+// The section Trial chooses how the application misbehaves.
+WebApplication Build(string[] arguments)
+{
+    var builder = WebApplication.CreateBuilder(arguments);
+    var trial = builder.Configuration.GetSection("Trial");
+    builder.Logging.AddFilter("Microsoft.AspNetCore", LogLevel.Warning).AddSimpleConsole(console =>
+        (console.SingleLine, console.TimestampFormat) = (true, "HH:mm:ss.fff "));
+    if (trial.GetValue<LogFault?>("Log") is { } fault)
+        builder.Logging.AddProvider(new FaultyLog(fault));
+    builder.Services.AddHealthChecks();
+    if (trial.GetValue("Member", true))
+    {
+        builder.Services.AddZooKeeper(builder.Configuration.GetSection("ZooKeeper"));
+        builder.Services.AddQuollServer(builder.Configuration.GetSection("Quoll"));
+        builder.Services.AddHealthChecks().AddQuollServer();
+    }
+
+    var app = builder.Build();
+    if (trial.GetValue<bool>("StopHangs"))
+        app.Lifetime.ApplicationStopping.Register(() => Thread.Sleep(Timeout.Infinite));
+    app.MapHealthChecks("/ready");
+    MapLoads(app);
+    return app;
+}
+
+void MapLoads(WebApplication app)
+{
+    var burden = new Burden();
+    var writer = new TimedWriter();
+    app.MapGet("/block/{threads:int}", burden.Block);
+    app.MapGet("/release", burden.Release);
+    app.MapGet("/fill", burden.FillHeap);
+    app.MapGet("/collect", () => GC.Collect(2, GCCollectionMode.Forced, blocking: true, compacting: true));
+    app.MapGet("/collections", () => GC.CollectionCount(2));
+    app.MapGet("/changed-variables", () => string.Join(' ', Variables().Except(firstVariables)));
+    app.MapGet("/compete", (string journal) => Contender.Start(Client(), journal, app.Lifetime.ApplicationStopping));
+    app.MapGet("/write", () => writer.Start(Client()));
+    app.MapGet("/longest-write", writer.TakeLongest);
+    app.MapGet("/ephemeral", async () =>
+        (await Client().CreateAsync("/member-", "", CreateMode.EphemeralSequential)).Path);
+
+    ZooKeeperClient Client() => app.Services.GetRequiredService<ZooKeeperClient>();
+}
+
+static string[] Variables() =>
+[
+    .. Environment.GetEnvironmentVariables().Keys.Cast<string>()
+        .Select(name => $"{name}={Environment.GetEnvironmentVariable(name)}"),
+];

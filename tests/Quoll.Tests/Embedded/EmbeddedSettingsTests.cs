@@ -1,0 +1,144 @@
+using System.Net;
+using System.Text;
+using Microsoft.Extensions.Configuration;
+using Quoll.Embedded;
+using Quoll.Server;
+using Quoll.Server.Config;
+using Quoll.Tests.Server.Config;
+
+namespace Quoll.Tests.Embedded;
+
+/// <summary>The configuration section of an embedded server.</summary>
+public sealed class EmbeddedSettingsTests : ConfigScratch
+{
+    private const long Megabyte = 1 << 20;
+    private const string Members = """
+        "server.1": "127.0.0.1:2888:3888", "server.2": "127.0.0.1:2889:3889", "server.3": "127.0.0.1:2890:3890"
+        """;
+
+    private string Data => $"\"dataDir\": \"{DataDir.Replace('\\', '/')}\"";
+
+    [Fact]
+    public void An_empty_section_gives_a_standalone_server_on_loopback_in_development()
+    {
+        var read = Read("Development", "");
+
+        Assert.Empty(read.Warnings);
+        var config = read.Config!;
+        Assert.Equal((IPAddress.Loopback, 2181, 1), (config.Listen.Address, config.Listen.Port, config.Listen.Threads));
+        Assert.Equal((2000, 10, 5), (config.Peer.TickTime, config.Quorum.InitLimit, config.Quorum.SyncLimit));
+        Assert.Equal(Path.GetFullPath("quoll-data"), config.Storage.DataDir);
+        Assert.False(config.Admin.Http.IsOn);
+    }
+
+    [Theory]
+    [InlineData("Production")]
+    [InlineData("Staging")]
+    public void Elsewhere_it_is_refused_with_both_causes(string environment) => Assert.Collection(
+        Read(environment, "").Errors,
+        error => Assert.Contains("\"standaloneEnabled\": true", error.Message, StringComparison.Ordinal),
+        error => Assert.Contains($"dataDir is missing. In the {environment} ", error.Message, StringComparison.Ordinal));
+
+    [Theory]
+    [InlineData("\"tickTime\": 1000")]
+    [InlineData("\"standaloneEnabled\": false")]
+    [InlineData("\"server.1\": \"127.0.0.1:2888:3888\"")]
+    [InlineData("\"server1\": \"127.0.0.1:2888:3888\", \"server2\": \"127.0.0.1:2889:3889\"")]
+    public void A_server_that_would_run_standalone_must_be_declared(string settings) =>
+        AssertRefused("there are no other members", $"{Data}, {settings}");
+
+    [Fact]
+    public void Members_or_a_declared_single_server_are_accepted()
+    {
+        Assert.Empty(Read("Production", $"{Data}, \"standaloneEnabled\": true").Errors);
+        File.WriteAllText(Path.Combine(Directory.CreateDirectory(DataDir).FullName, "myid"), "2");
+        Assert.Equal(2, Read("Production", $"{Data}, {Members}").Config!.Quorum.ServerId);
+    }
+
+    [Fact]
+    public void Members_without_a_directory_are_told_only_of_that() => AssertRefused("dataDir is missing", Members);
+
+    [Theory]
+    [InlineData("the port 0", "\"clientPort\": 0")]
+    [InlineData("file is empty", "\"file\": \"\"")]
+    [InlineData("snapCount=many: expected", "\"snapCount\": \"many\"")]
+    [InlineData("4lw.commands.whitelist is an array", "\"4LW.commands.whitelist\": [\"srvr\", \"mntr\"]")]
+    [InlineData("are the same key", "\"autopurge.snapRetainCount\": 4, \"autopurge\": { \"snapRetainCount\": 5 }")]
+    public void A_setting_that_cannot_work_is_refused(string cause, string settings) =>
+        AssertRefused(cause, $"{Data}, \"standaloneEnabled\": true, {settings}");
+
+    [Fact]
+    public void Kerberos_is_refused()
+    {
+        var file = Path.Combine(Root, "jaas.conf").Replace('\\', '/');
+        File.WriteAllText(file, $$"""
+            Server {
+              com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true keyTab="{{file}}" principal="zk/a@B";
+            };
+            """);
+
+        AssertRefused(
+            "Kerberos is not supported",
+            $"{Data}, \"standaloneEnabled\": true, \"java.security.auth.login.config\": \"{file}\"");
+    }
+
+    [Theory]
+    [InlineData("\"logLevel\": \"Debug\"", "Logging:LogLevel:Quoll.Server")]
+    [InlineData("\"admin.serverPort\": 8081", "admin.enableServer=true")]
+    [InlineData("\"tickTme\": 100", "did you mean tickTime?")]
+    public void A_setting_without_an_effect_gets_a_warning(string settings, string advice) =>
+        Assert.Contains(advice, Assert.Single(Read("Development", settings).Warnings).Message, StringComparison.Ordinal);
+
+    [Fact]
+    public void Each_key_may_be_written_in_any_case()
+    {
+        var names = ConfigKeys.All.Select(key => key.IsPrefix ? $"{key.Name}1" : key.Name).Concat(["server.1", "group.2"]);
+
+        Assert.All(names, name => Assert.Equal(name, ConfigKeys.CanonicalInAnyCase(name.ToUpperInvariant())));
+    }
+
+    [Theory]
+    [InlineData("\"autopurge.snapRetainCount\": 4", "Quoll:AUTOPURGE:snapretaincount")]
+    [InlineData("\"Autopurge\": { \"SnapRetainCount\": 4 }", "Quoll:autopurge.snapRetainCount")]
+    public void A_later_source_overrides_another_spelling_of_its_key(string settings, string later) =>
+        Assert.Equal(7, Read("Development", settings, KeyValuePair.Create<string, string?>(later, "7")).Config!.Storage.SnapshotsKept);
+
+    [Fact]
+    public void The_section_overrides_the_file_and_the_file_overrides_the_defaults()
+    {
+        ReadWith("tickTime=700", "syncLimit=7", "admin.enableServer=true", "standaloneEnabled=true");
+
+        var read = Read("Production", $"\"File\": \"{CfgPath.Replace('\\', '/')}\", \"tickTime\": 800");
+
+        Assert.Empty(read.Warnings.FindAll(warning => warning.Key != "admin.enableServer"));
+        var config = read.Config!;
+        Assert.Equal((800, 7, 10), (config.Peer.TickTime, config.Quorum.SyncLimit, config.Quorum.InitLimit));
+        Assert.True(config.Admin.Http.IsOn);
+    }
+
+    [Theory]
+    [InlineData(8192, 0, 256)]
+    [InlineData(400, 0, 100)]
+    [InlineData(8192, 10, 256)]
+    [InlineData(8192, 1000, 2032)]
+    [InlineData(400, 1000, 400)]
+    public void The_server_counts_with_a_part_of_the_heap_that_grows_with_the_limit_of_the_tree(
+        long heap, long tree, long part) => Assert.Equal(
+        part * Megabyte, new ProcessMemory(heap * Megabyte, heap * Megabyte, null).OfGuest(tree * Megabyte).MaxHeap);
+
+    private static void AssertRefused(string cause, string settings)
+    {
+        var read = Read("Production", settings);
+
+        Assert.Null(read.Config);
+        Assert.Contains(cause, Assert.Single(read.Errors).Message, StringComparison.Ordinal);
+        Assert.StartsWith("configuration section Quoll: ", $"{read.Errors[0]}", StringComparison.Ordinal);
+    }
+
+    private static ConfigReport Read(string environment, string settings, params KeyValuePair<string, string?>[] later)
+    {
+        using var json = new MemoryStream(Encoding.UTF8.GetBytes($$"""{ "Quoll": { {{settings}} } }"""));
+        var root = new ConfigurationBuilder().AddJsonStream(json).AddInMemoryCollection(later).Build();
+        return new EmbeddedSettings(new SectionSettings(root.GetSection("Quoll"), root), environment).CreateSource().Read();
+    }
+}
