@@ -10,7 +10,7 @@ using Quoll.Server.Status;
 namespace Quoll.Embedded;
 
 /// <summary>Ties a <see cref="ServerLife"/> to an application's host.</summary>
-internal sealed class EmbeddedServer : IPoolUser, IAsyncDisposable, IDisposable
+internal sealed class EmbeddedServer : IAsyncDisposable, IDisposable
 {
     private const int FailedExitCode = 1;
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(30);
@@ -41,8 +41,6 @@ internal sealed class EmbeddedServer : IPoolUser, IAsyncDisposable, IDisposable
         });
     }
 
-    TimeSpan IPoolUser.LookEvery => TimeSpan.FromMilliseconds(100);
-
     private ServerHost? Host => _life?.Started is { IsCompletedSuccessfully: true } started ? started.Result : null;
 
     /// <summary>Starts the server once. Waits for its data and its ports, but not for a quorum.</summary>
@@ -54,8 +52,8 @@ internal sealed class EmbeddedServer : IPoolUser, IAsyncDisposable, IDisposable
     }
 
     /// <inheritdoc cref="StartAsync"/>
-    public ServerConfig WaitUntilStarted() =>
-        StartAsync().WaitAsync(_application.ApplicationStopping).GetAwaiter().GetResult();
+    public ServerConfig WaitUntilStarted(TimeSpan timeout) =>
+        StartAsync().WaitAsync(timeout, _application.ApplicationStopping).GetAwaiter().GetResult();
 
     /// <inheritdoc cref="ServerReadiness.WhyNot"/>
     public async Task<string?> WhyNotReadyAsync()
@@ -72,9 +70,6 @@ internal sealed class EmbeddedServer : IPoolUser, IAsyncDisposable, IDisposable
             return "it has failed";
         }
     }
-
-    // The server's timers wait for the pool, too. Without the time, a leader would send no pings.
-    void IPoolUser.OnPoolStalled() => Host?.Loop.Nudge();
 
     public async ValueTask DisposeAsync()
     {
@@ -102,7 +97,8 @@ internal sealed class EmbeddedServer : IPoolUser, IAsyncDisposable, IDisposable
     private async Task RunAsync()
     {
         ProcessShare.UseInvariantCulture();
-        PoolWatch.Add(this);
+        var poolUser = new ServerPoolUser(() => Host?.Loop.Nudge());
+        PoolWatch.Add(poolUser);
         try
         {
             var life = _life = await CreateLifeAsync();
@@ -125,7 +121,7 @@ internal sealed class EmbeddedServer : IPoolUser, IAsyncDisposable, IDisposable
         }
         finally
         {
-            PoolWatch.Remove(this);
+            PoolWatch.Remove(poolUser);
         }
     }
 
@@ -137,7 +133,7 @@ internal sealed class EmbeddedServer : IPoolUser, IAsyncDisposable, IDisposable
             _logger.ConfigWarning(warning.ToString());
         var config = read.Config ?? throw Refusal(read.Errors.Select(error => error.ToString()));
         UnusualSettings.Log(config, _logger);
-        var reloader = new Reloader(source, config, takeSignal: () => false, _loggers.CreateLogger(Reloader.LogCategory))
+        var reloader = new Reloader(source, config, takeSignal: null, _loggers.CreateLogger(Reloader.LogCategory))
         {
             SourcesLag = SectionLag,
         };

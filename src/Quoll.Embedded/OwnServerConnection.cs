@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Quoll.Extensions;
 using Quoll.Server.Config;
@@ -5,7 +6,7 @@ using Quoll.Server.Config;
 namespace Quoll.Embedded;
 
 /// <summary>Points the default client to the embedded server, if its connection string is empty or only a root.</summary>
-internal sealed class OwnServerConnection(EmbeddedServer server) : IPostConfigureOptions<ZooKeeperSettings>
+internal sealed class OwnServerConnection(EmbeddedServer server, HostOptions host) : IPostConfigureOptions<ZooKeeperSettings>
 {
     public void PostConfigure(string? name, ZooKeeperSettings options)
     {
@@ -14,7 +15,7 @@ internal sealed class OwnServerConnection(EmbeddedServer server) : IPostConfigur
 
         // The host creates its services, and so the client, before it starts them. If the client did not wait here, it
         // could reach another server that has the same port.
-        var config = server.WaitUntilStarted();
+        var config = server.WaitUntilStarted(host.StartupTimeout);
         if (config.Listen.Port is null && options is { Tls: false, Adjust: null })
         {
             throw new InvalidOperationException(

@@ -41,8 +41,8 @@ public static class QuollServerServices
         // services and before the settings of each client, so clients can still close their sessions.
         services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(
             provider => new ServerStarter(provider.GetRequiredService<EmbeddedServer>())));
-        services.AddSingleton<IPostConfigureOptions<ZooKeeperSettings>>(
-            provider => new OwnServerConnection(provider.GetRequiredService<EmbeddedServer>()));
+        services.AddSingleton<IPostConfigureOptions<ZooKeeperSettings>>(provider => new OwnServerConnection(
+            provider.GetRequiredService<EmbeddedServer>(), provider.GetRequiredService<IOptions<HostOptions>>().Value));
         return services.AddZooKeeper(_ => { });
     }
 

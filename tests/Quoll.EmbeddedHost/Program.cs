@@ -47,7 +47,7 @@ void MapLoads(WebApplication app)
     app.MapGet("/release", burden.Release);
     app.MapGet("/fill", burden.FillHeap);
     app.MapGet("/collect", () => GC.Collect(2, GCCollectionMode.Forced, blocking: true, compacting: true));
-    app.MapGet("/collections", () => GC.CollectionCount(2));
+    app.MapGet("/last-full-collection", () => GC.GetGCMemoryInfo(GCKind.FullBlocking).Index);
     app.MapGet("/changed-variables", () => string.Join(' ', Variables().Except(firstVariables)));
     app.MapGet("/compete", (string journal) => Contender.Start(Client(), journal, app.Lifetime.ApplicationStopping));
     app.MapGet("/write", () => writer.Start(Client()));

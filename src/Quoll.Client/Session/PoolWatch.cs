@@ -6,6 +6,9 @@ internal interface IPoolUser
     /// <summary>The wanted time between two checks of the pool.</summary>
     TimeSpan LookEvery { get; }
 
+    /// <summary>The wanted time between two additions of threads. The watch asks while the pool starts no work.</summary>
+    TimeSpan RaiseEvery => LookEvery;
+
     /// <summary>Called on the watch's thread while the pool starts no work. It must not block.</summary>
     void OnPoolStalled();
 }
@@ -48,9 +51,12 @@ internal static class PoolWatch
     private static void Run()
     {
         var (usual, raised, calm) = (0, 0, 0);
+        var sinceRaise = TimeSpan.Zero;
         while (TryTakeHosts() is { } hosts)
         {
-            Thread.Sleep(hosts.Min(LookEvery));
+            var pause = Bounded(hosts.Min(host => host.LookEvery));
+            Thread.Sleep(pause);
+            sinceRaise += pause;
             if (Sample.HasBegun)
             {
                 if (raised > 0 && ++calm == CalmLooks)
@@ -62,19 +68,18 @@ internal static class PoolWatch
 
             foreach (var host in hosts)
                 host.OnPoolStalled();
+            if (sinceRaise < Bounded(hosts.Min(host => host.RaiseEvery)))
+                continue;
             ThreadPool.GetMinThreads(out var least, out _);
-            (usual, raised, calm) = (raised == 0 ? least : usual, Raise(), 0);
+            (usual, raised, calm, sinceRaise) = (raised == 0 ? least : usual, Raise(), 0, TimeSpan.Zero);
         }
 
         if (raised > 0)
             Lower(usual, raised);
     }
 
-    private static TimeSpan LookEvery(IPoolUser host)
-    {
-        var every = host.LookEvery;
-        return every < MinInterval ? MinInterval : every > MaxInterval ? MaxInterval : every;
-    }
+    private static TimeSpan Bounded(TimeSpan every) =>
+        every < MinInterval ? MinInterval : every > MaxInterval ? MaxInterval : every;
 
     // Null if no user is left. The next one starts a new thread.
     private static IPoolUser[]? TryTakeHosts()

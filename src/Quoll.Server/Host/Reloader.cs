@@ -11,9 +11,9 @@ namespace Quoll.Server.Host;
 /// </summary>
 /// <param name="source">The sources of the configuration.</param>
 /// <param name="first">The configuration with which the process has started.</param>
-/// <param name="takeSignal">Returns true if SIGHUP has arrived since its last call.</param>
+/// <param name="takeSignal">Returns true if SIGHUP has arrived since its last call; null without that signal.</param>
 /// <param name="logger">Receives the results.</param>
-internal sealed class Reloader(ConfigSource source, ServerConfig first, Func<bool> takeSignal, ILogger logger)
+internal sealed class Reloader(ConfigSource source, ServerConfig first, Func<bool>? takeSignal, ILogger logger)
 {
     /// <summary>The category of the log for reloads.</summary>
     public const string LogCategory = "Quoll.Server.Reload";
@@ -38,7 +38,7 @@ internal sealed class Reloader(ConfigSource source, ServerConfig first, Func<boo
         while (await timer.WaitForNextTickAsync(stop))
         {
             var requests = TakeRequests();
-            if (!takeSignal() && requests.Count == 0)
+            if (takeSignal?.Invoke() != true && requests.Count == 0)
                 continue;
             await Task.Delay(SourcesLag, stop);
             var result = await ReloadAsync(host, stop);
@@ -133,7 +133,7 @@ internal sealed class Reloader(ConfigSource source, ServerConfig first, Func<boo
     {
         LogLine line = new(494, LogLevel.Warning,
             $"'quoll reload' does not work, because the server cannot access the reload request files in dataDir "
-            + $"({e.Message}). To reload, send SIGHUP instead");
+            + $"({e.Message}){(takeSignal is null ? "" : ". To reload, send SIGHUP instead")}");
         line.WriteTo(logger);
     }
 }

@@ -1,7 +1,8 @@
-using Quoll.Client;
 using Quoll.Interop.Clients;
 using Quoll.Interop.Ensembles;
+using Quoll.Interop.Ensembles.RandomFaults;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 using Quoll.Server.Files;
 
 namespace Quoll.Interop.Embedded;
@@ -33,11 +34,10 @@ public sealed class FatalFaultTests : IDisposable
         });
         var failing = ensemble[3];
         await failing.UntilReadyAsync();
-        await using var client = await ZooKeeperClient.ConnectAsync(ensemble[1].Address);
         using var reader = await RawClient.OpenAsync(failing.Port, timeout: 40_000);
 
         await CauseAsync(fault, failing);
-        await client.PutAsync("/written", "without the failed server");
+        await LockLoad.AskAsync(ensemble[1], Ask.Create("/written"), ErrorCode.NodeExists);
         await failing.UntilSaidAsync(StopsHost);
 
         await AssertClosedAsync(reader);

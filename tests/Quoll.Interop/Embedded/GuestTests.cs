@@ -32,14 +32,14 @@ public sealed class GuestTests
         await server.StartAsync();
         await server.CallAsync("/fill");
         await server.CallAsync("/collect");
-        var (collections, since) = (await server.CallAsync("/collections"), await UptimeAsync(server));
+        var (collection, since) = (await server.CallAsync("/last-full-collection"), await UptimeAsync(server));
 
         // By now, an idle program would have compacted such a heap.
         await Deadline.UntilAsync(
             Application.Patience, "two looks of the trimmer",
             async () => await UptimeAsync(server) - since > 2.2 * HeapTrimmer.Interval);
 
-        Assert.Equal(collections, await server.CallAsync("/collections"));
+        Assert.Equal(collection, await server.CallAsync("/last-full-collection"));
         Assert.Equal("", await server.CallAsync("/changed-variables"));
         Assert.Equal([server.Port], server.ListeningPorts());
         Assert.Equal(0, await server.StopAsync());

@@ -31,6 +31,9 @@ public sealed class LifeTests : IDisposable
         for (var run = 0; run < 2; run++)
         {
             using var sample = Start("unshare", command);
+
+            // The job may begin before the host has started, and a signal would then fail the start.
+            await sample.ExpectAsync(line => line.Contains("Application started", StringComparison.Ordinal));
             await sample.ExpectAsync(line => line.StartsWith("invoice ", StringComparison.Ordinal));
             sample.Terminate();
             invoices.AddRange((await sample.FinishAsync()).Where(line => Regex.IsMatch(line, @"^invoice \d+$")));

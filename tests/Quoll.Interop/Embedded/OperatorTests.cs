@@ -2,9 +2,11 @@ using System.Net;
 using Quoll.Client;
 using Quoll.Interop.Backups;
 using Quoll.Interop.Ensembles;
+using Quoll.Interop.Ensembles.RandomFaults;
 using Quoll.Interop.Security;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Embedded;
 
@@ -81,21 +83,25 @@ public sealed class OperatorTests
     {
         await using var ensemble = await EnsembleRun.StartAsync(Application.Three);
         await using var client = await ZooKeeperClient.ConnectAsync(ensemble.Addresses);
-        await client.CreateAsync("/ephemeral", "mine", Protocol.CreateMode.Ephemeral);
+        await client.CreateAsync("/ephemeral", "mine", CreateMode.Ephemeral);
 
         foreach (var place in (ServerPlace[])[ServerPlace.Loopback, Application.Place])
         {
             foreach (var server in ensemble.Servers)
             {
+                if (server.Place.Program is not null)
+                    await server.UntilReadyAsync();
                 Assert.Equal(0, await server.StopAsync());
                 server.Place = place;
                 server.Begin();
                 await ensemble.AgreeAsync();
-                await client.PutAsync($"/written/{server.Port}", $"{place.Program is null}");
+                await LockLoad.AskAsync(server, Ask.Create("/written-", "", CreateMode.PersistentSequential));
             }
         }
 
+        await client.SyncAsync("/");
         Assert.Equal("mine", (await client.GetAsync("/ephemeral")).Text);
+        Assert.InRange((await client.GetChildrenAsync("/")).Names.Count(name => name[0] == 'w'), 6, int.MaxValue);
         await ensemble.AssertAllTheSameAsync();
     }
 }
