@@ -58,7 +58,6 @@ internal sealed class EmbeddedServer : IAsyncDisposable, IDisposable
     /// <inheritdoc cref="ServerReadiness.WhyNot"/>
     public async Task<string?> WhyNotReadyAsync()
     {
-        ProcessShare.UseInvariantCulture();
         if (Host is not { } host)
             return "it has not started";
         try
@@ -96,7 +95,6 @@ internal sealed class EmbeddedServer : IAsyncDisposable, IDisposable
 
     private async Task RunAsync()
     {
-        ProcessShare.UseInvariantCulture();
         var poolUser = new ServerPoolUser(() => Host?.Loop.Nudge());
         PoolWatch.Add(poolUser);
         try

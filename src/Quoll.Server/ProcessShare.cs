@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Quoll.Server;
 
 /// <summary>What a server may assume about its process, which is its own or that of an application.</summary>
@@ -14,14 +12,4 @@ internal sealed record ProcessShare(Func<long, ProcessMemory> Memory, Func<strin
 
     /// <summary>The share of an embedded server. Variables such as <c>NOTIFY_SOCKET</c> are the application's.</summary>
     public static ProcessShare Guest { get; } = new(tree => ProcessMemory.Own.OfGuest(tree), _ => null, OwnsHeap: false);
-
-    /// <summary>
-    /// Keeps an application's culture out of the server, whose numbers other programs parse. The setting flows to the
-    /// threads, timers and tasks that the caller starts, and ends with the calling async method or work item.
-    /// </summary>
-    public static void UseInvariantCulture()
-    {
-        if (CultureInfo.CurrentCulture != CultureInfo.InvariantCulture)
-            CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
-    }
 }

@@ -36,7 +36,7 @@ internal static class Contender
                 await File.WriteAllTextAsync($"{journal}.overlap", "", CancellationToken.None);
                 return;
             }
-            catch (Exception e) when (e is ZooKeeperException || stop.IsCancellationRequested)
+            catch (Exception e) when (e is ZooKeeperException or LockLostException || stop.IsCancellationRequested)
             {
                 Console.WriteLine($"an attempt to hold the lock has failed: {e.Message}");
             }

@@ -91,7 +91,6 @@ internal sealed class HttpPort(
 
     public async Task ProcessRequestAsync(HttpContext context)
     {
-        ProcessShare.UseInvariantCulture();
         var response = context.Response;
         var isAllowed = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method)
             || TakesChanges(context.Request.Path);

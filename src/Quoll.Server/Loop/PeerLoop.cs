@@ -214,11 +214,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         }
     }
 
-    void IThreadPoolWorkItem.Execute()
-    {
-        ProcessShare.UseInvariantCulture();
-        Run();
-    }
+    void IThreadPoolWorkItem.Execute() => Run();
 
     private bool HasWork => !_inbox.IsEmpty || (Clients.HasMore && !_failed);
 
