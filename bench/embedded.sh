@@ -43,7 +43,8 @@ measure_memory() {
     call "embedded-$i" /ephemeral > /dev/null
   done
   [ -n "$quick" ] || sleep 20
-  added=$(($(for i in "${servers[@]}"; do resident_kb "embedded-$i"; done | sort -n | tail -n 1) - $(resident_kb embedded)))
+  added=$(for i in "${servers[@]}"; do resident_kb "embedded-$i"; done | sort -n | tail -n 1)
+  added=$((added - $(resident_kb embedded)))
   end_one embedded
 }
 

@@ -4,7 +4,9 @@ using System.Threading.Channels;
 
 namespace OwnEnsemble;
 
-/// <summary>Starts three copies of this program, kills the one that runs the job, and waits until another does.</summary>
+/// <summary>
+/// Starts three copies of this program, kills the one that runs the job, and waits until another does.
+/// </summary>
 internal sealed class Demonstration(string address, string directory)
 {
     private const int InvoicesToShow = 3;

@@ -10,6 +10,7 @@ internal static partial class EmbeddedLogMessages
     public static partial void StopsHost(this ILogger logger, string reason, Exception? exception);
 
     [LoggerMessage(901, LogLevel.Error,
-        "the embedded server has not stopped within {Seconds} s. Its data directory stays locked until the process ends")]
+        "the embedded server has not stopped within {Seconds} s. "
+        + "Its data directory stays locked until the process ends")]
     public static partial void NotStopped(this ILogger logger, double seconds);
 }

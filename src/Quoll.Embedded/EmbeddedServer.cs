@@ -23,7 +23,8 @@ internal sealed class EmbeddedServer : IAsyncDisposable, IDisposable
     private readonly QueuedLoggers _loggers;
     private readonly ILogger _logger;
     private readonly Lazy<Task> _run;
-    private readonly TaskCompletionSource<ServerConfig> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<ServerConfig> _started =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
 #pragma warning disable CA2213 // It holds no resource, and a server that hangs may still use its token.
     private readonly CancellationTokenSource _stop = new();
 #pragma warning restore CA2213

@@ -3,7 +3,9 @@ using Quoll.Server.Config;
 
 namespace Quoll.Embedded;
 
-/// <summary>The defaults of an embedded server, and what it refuses although <c>quoll serve</c> would accept it.</summary>
+/// <summary>
+/// The defaults of an embedded server, and what it refuses although <c>quoll serve</c> would accept it.
+/// </summary>
 /// <param name="section">The application's settings.</param>
 /// <param name="environment">The name of the host's environment, such as Development.</param>
 internal sealed class EmbeddedSettings(SectionSettings section, string environment)

@@ -5,8 +5,11 @@ using Quoll.Server.Config;
 
 namespace Quoll.Embedded;
 
-/// <summary>Points the default client to the embedded server, if its connection string is empty or only a root.</summary>
-internal sealed class OwnServerConnection(EmbeddedServer server, HostOptions host) : IPostConfigureOptions<ZooKeeperSettings>
+/// <summary>
+/// Points the default client to the embedded server, if its connection string is empty or only a root.
+/// </summary>
+internal sealed class OwnServerConnection(EmbeddedServer server, HostOptions host)
+    : IPostConfigureOptions<ZooKeeperSettings>
 {
     public void PostConfigure(string? name, ZooKeeperSettings options)
     {

@@ -28,7 +28,7 @@ public static class QuollServerServices
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(section);
         if (services.Any(service => service.ServiceType == typeof(EmbeddedServer)))
-            throw new InvalidOperationException("AddQuollServer was called twice, but a host can have only one server.");
+            throw new InvalidOperationException("AddQuollServer was called twice. A host can have only one server.");
 
         services.AddSingleton(provider => new EmbeddedServer(
             new EmbeddedSettings(
@@ -47,8 +47,8 @@ public static class QuollServerServices
     }
 
     /// <summary>
-    /// Adds a health check that is healthy while the embedded server serves clients. Use it for readiness, and never for
-    /// liveness: a restart does not help a member that lacks its quorum.
+    /// Adds a health check that is healthy while the embedded server serves clients. Use it for readiness, and never
+    /// for liveness: a restart does not help a member that lacks its quorum.
     /// </summary>
     /// <param name="builder">The application's health checks.</param>
     /// <param name="name">The check's name.</param>

@@ -51,7 +51,7 @@ internal sealed record ProcessMemory(long MaxHeap, long Physical, long? High)
     }
 
     /// <summary>The part for a server that shares the process with an application.</summary>
-    /// <param name="treeSize">The operator's limit for the tree, which may need a larger part; 0 if there is none.</param>
+    /// <param name="treeSize">The operator's limit for the tree, which may need a larger part; 0 for none.</param>
     public ProcessMemory OfGuest(long treeSize)
     {
         var needed = treeSize > 0 ? MemoryLimits.HeapFor(Math.Min(treeSize, MaxHeap)) : 0;

@@ -10,6 +10,9 @@ internal sealed record ProcessShare(Func<long, ProcessMemory> Memory, Func<strin
     public static ProcessShare Whole { get; } =
         new(_ => ProcessMemory.Own, Environment.GetEnvironmentVariable, OwnsHeap: true);
 
-    /// <summary>The share of an embedded server. Variables such as <c>NOTIFY_SOCKET</c> are the application's.</summary>
-    public static ProcessShare Guest { get; } = new(tree => ProcessMemory.Own.OfGuest(tree), _ => null, OwnsHeap: false);
+    /// <summary>
+    /// The share of an embedded server. Variables such as <c>NOTIFY_SOCKET</c> are the application's.
+    /// </summary>
+    public static ProcessShare Guest { get; } =
+        new(tree => ProcessMemory.Own.OfGuest(tree), _ => null, OwnsHeap: false);
 }

@@ -9,7 +9,9 @@ internal sealed class Burden
     private readonly List<byte[]> _kept = [];
     private int _releases;
 
-    /// <summary>Blocks threads of the pool in a way that the pool does not notice, as a synchronous driver does.</summary>
+    /// <summary>
+    /// Blocks threads of the pool in a way that the pool does not notice, as a synchronous driver does.
+    /// </summary>
     public void Block(int threads)
     {
         var before = _releases;

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Logging.Abstractions;
+
 namespace Quoll.EmbeddedHost;
 
 internal enum LogFault
@@ -9,9 +11,8 @@ internal enum LogFault
 /// <summary>An application's log that fails for the lines of the server.</summary>
 internal sealed class FaultyLog(LogFault fault) : ILoggerProvider, ILogger
 {
-    public ILogger CreateLogger(string categoryName) => categoryName.StartsWith("Quoll.Server", StringComparison.Ordinal)
-        ? this
-        : Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance;
+    public ILogger CreateLogger(string categoryName) =>
+        categoryName.StartsWith("Quoll.Server", StringComparison.Ordinal) ? this : NullLogger.Instance;
 
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => null;
@@ -19,7 +20,8 @@ internal sealed class FaultyLog(LogFault fault) : ILoggerProvider, ILogger
     public bool IsEnabled(LogLevel logLevel) => fault == LogFault.Hangs ? true : throw new IOException("no log");
 
     public void Log<TState>(
-        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception,
+        Func<TState, Exception?, string> formatter)
     {
         if (fault == LogFault.Hangs)
             Thread.Sleep(Timeout.Infinite);

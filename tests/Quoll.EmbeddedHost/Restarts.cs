@@ -5,7 +5,9 @@ namespace Quoll.EmbeddedHost;
 /// <summary>Starts and stops a host many times in one process, as a test suite does.</summary>
 internal static class Restarts
 {
-    /// <summary>Prints the version of a znode, the open descriptors and the bytes of the heap after each stop.</summary>
+    /// <summary>
+    /// Prints the version of a znode, the open descriptors and the bytes of the heap after each stop.
+    /// </summary>
     public static async Task RunAsync(int count, Func<WebApplication> build)
     {
         for (var i = 0; i < count; i++)

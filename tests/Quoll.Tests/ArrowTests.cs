@@ -25,8 +25,8 @@ public class ArrowTests
 
     private static readonly string[] Product =
     [
-        "Protocol", "Core", "Storage", "Hosting", "Server", "Tools", "Admin", "Client", "Recipes", "Extensions", "Testing",
-        "Embedded", "Cli",
+        "Protocol", "Core", "Storage", "Hosting", "Server", "Tools", "Admin", "Client", "Recipes", "Extensions",
+        "Testing", "Embedded", "Cli",
     ];
 
     private static readonly Dictionary<string, string[]> Arrows = new()

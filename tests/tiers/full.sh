@@ -67,7 +67,7 @@ begin_build() {
 
 # Usage: run_interop PART NICENESS FILTER...
 run_interop() {
-  run_part "$1" as_batch "$2" test_project Quoll.Interop --filter-not-trait runs=alone "${@:3}"
+  run_part "$1" as_batch "$2" test_project Quoll.Interop --filter-not-trait runs=alone runs=nightly "${@:3}"
 }
 
 test_server_interop() {

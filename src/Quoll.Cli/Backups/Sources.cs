@@ -45,7 +45,8 @@ internal static partial class Sources
             return BackupSource.In(data, logs ?? data);
         var read = ServerConfigReader.ReadForTool(data, Environment.GetEnvironmentVariable);
         var config = read.Config ?? throw new UsageException(string.Join('\n', read.Errors));
-        return BackupSource.In(config.Storage.DataDir, logs ?? config.Storage.LogDir) with { Server = OwnAddress.Of(config) };
+        var found = BackupSource.In(config.Storage.DataDir, logs ?? config.Storage.LogDir);
+        return found with { Server = OwnAddress.Of(config) };
     }
 
     /// <summary>The same for a reader of everything on disk, to which no server says where the log must end.</summary>

@@ -21,6 +21,7 @@ internal static class ServerAccess
         if (config?.ClientConfigurationFile is not { } file || shell.IsInteractive || shell.Connected is not null)
             return null;
         shell.Settings.DefaultConfiguration = file;
-        return shell.Settings.DefaultServer = invocation.Tls is null ? OwnAddress.Of(config) : OwnAddress.ForTls(config);
+        return shell.Settings.DefaultServer =
+            invocation.Tls is null ? OwnAddress.Of(config) : OwnAddress.ForTls(config);
     }
 }

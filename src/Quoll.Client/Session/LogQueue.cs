@@ -20,7 +20,8 @@ internal sealed class LogQueue(ILogger log, Action<IThreadPoolWorkItem> schedule
     public bool IsEnabled(LogLevel logLevel) => true;
 
     public void Log<TState>(
-        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception,
+        Func<TState, Exception?, string> formatter) =>
         Add(() => log.Log(logLevel, eventId, state, exception, formatter));
 
     /// <summary>Queues the writing of a line, which may also be for another log.</summary>

@@ -6,7 +6,9 @@ internal interface IPoolUser
     /// <summary>The wanted time between two checks of the pool.</summary>
     TimeSpan LookEvery { get; }
 
-    /// <summary>The wanted time between two additions of threads. The watch asks while the pool starts no work.</summary>
+    /// <summary>
+    /// The wanted time between two additions of threads. The watch asks while the pool starts no work.
+    /// </summary>
     TimeSpan RaiseEvery => LookEvery;
 
     /// <summary>Called on the watch's thread while the pool starts no work. It must not block.</summary>

@@ -21,7 +21,9 @@ internal enum Standing
 /// <summary>A setting with its canonical key. For a Java property, the file may be a variable of the environment.</summary>
 internal sealed record Setting(string Key, string Value, string? File, int? Line)
 {
-    /// <summary>From <c>--set</c>, or from the application that embeds the server. Only the latter has a file.</summary>
+    /// <summary>
+    /// From <c>--set</c>, or from the application that embeds the server. Only the latter has a file.
+    /// </summary>
     public bool IsOverride { get; init; }
 
     public bool IsJavaProperty { get; init; }
@@ -56,6 +58,6 @@ internal sealed class ConfigReport
 
     public void Warn(Setting at, string message) => Add(at, message, isError: false);
 
-    public void Add(Setting at, string message, bool isError) => (isError ? Errors : Warnings).Add(
-        new ConfigProblem(at is { IsOverride: true, File: null } ? $"--set {message}" : message, at.Key, at.File, at.Line));
+    public void Add(Setting at, string message, bool isError) => (isError ? Errors : Warnings).Add(new ConfigProblem(
+        at is { IsOverride: true, File: null } ? $"--set {message}" : message, at.Key, at.File, at.Line));
 }

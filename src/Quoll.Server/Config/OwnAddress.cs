@@ -15,7 +15,9 @@ internal static class OwnAddress
         return $"{new IPEndPoint(isEvery ? IPAddress.Loopback : own!, port)}";
     }
 
-    /// <summary>For a TLS client. A member's certificate names the host of its entry, and seldom a loopback address.</summary>
+    /// <summary>
+    /// For a TLS client. A member's certificate names the host of its entry, and seldom a loopback address.
+    /// </summary>
     public static string ForTls(ServerConfig config)
     {
         var local = Of(config.Tls.Port is null ? config : config with { Listen = new() });

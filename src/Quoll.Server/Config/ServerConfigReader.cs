@@ -24,7 +24,9 @@ internal static class ServerConfigReader
         string? file, IReadOnlyList<KeyValuePair<string, string>> overrides, Func<string, string?>? environment = null) =>
         Read(file, [.. overrides.Select(OfCommandLine)], environment ?? (_ => null), isTool: false);
 
-    /// <summary>Reads the configuration of a server inside an application, whose environment is not the server's.</summary>
+    /// <summary>
+    /// Reads the configuration of a server inside an application, whose environment is not the server's.
+    /// </summary>
     /// <param name="file">The configuration file or its directory; null for none.</param>
     /// <param name="added">The application's settings, and further defaults.</param>
     /// <param name="check">Adds further problems. It also runs if there are errors already.</param>

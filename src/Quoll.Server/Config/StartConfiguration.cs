@@ -11,7 +11,8 @@ internal static class StartConfiguration
     /// <param name="source">The sources of the configuration.</param>
     /// <param name="onWaiting">Receives a message when the wait for the name server begins.</param>
     /// <param name="end">Ends that wait.</param>
-    public static async Task<ConfigReport> ReadAsync(ConfigSource source, Action<string> onWaiting, CancellationToken end)
+    public static async Task<ConfigReport> ReadAsync(
+        ConfigSource source, Action<string> onWaiting, CancellationToken end)
     {
         var waited = Stopwatch.StartNew();
         for (var attempt = 1; ; attempt++)

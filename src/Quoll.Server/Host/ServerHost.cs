@@ -90,7 +90,9 @@ internal sealed class ServerHost : IAsyncDisposable
         await _parts.Peer.StopAsync();
     }
 
-    /// <summary>Closes the connections and the ports for HTTP after a failure, for a process that does not end at once.</summary>
+    /// <summary>
+    /// Closes the connections and the ports for HTTP after a failure, for a process that does not end at once.
+    /// </summary>
     public async Task AbortAsync()
     {
         if (_isClosed)

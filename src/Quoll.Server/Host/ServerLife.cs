@@ -32,7 +32,8 @@ internal sealed class ServerLife(
         }
     }
 
-    private static TaskCompletionSource<ServerHost> NewStart() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource<ServerHost> NewStart() =>
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     // Null if the server must start again: with a restored snapshot, or as a founder of a new ensemble.
     private async Task<ServerEnd?> RunOnceAsync(CancellationToken stop)

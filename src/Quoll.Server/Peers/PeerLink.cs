@@ -200,13 +200,14 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
         context.Transport.Input.CancelPendingRead();
     }
 
-    // The reader continues on the thread that takes its bytes, so that a link does not depend on the thread pool. It only
-    // queues its next input there. Closing the connection takes longer, and is left to the pool.
+    // The reader continues on the thread that takes its bytes, so that a link does not depend on the thread pool. It
+    // only queues its next input there. Closing the connection takes longer, and is left to the pool.
     private async Task HandOverAsync(InputKind kind, ReadOnlySequence<byte> bytes)
     {
         _arrived = bytes;
-        var taken = new TaskCompletionSource(
-            kind == InputKind.LinkEnded ? TaskCreationOptions.RunContinuationsAsynchronously : TaskCreationOptions.None);
+        var taken = new TaskCompletionSource(kind == InputKind.LinkEnded
+            ? TaskCreationOptions.RunContinuationsAsynchronously
+            : TaskCreationOptions.None);
         _taken = taken;
         loop.Post(new Input(kind, this));
         await taken.Task;

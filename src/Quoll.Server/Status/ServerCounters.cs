@@ -128,7 +128,8 @@ internal sealed class ServerCounters
     private static string Built => BuildFact("BuiltOn") is { } time ? $", built on {time} UTC" : "";
 
     // The build puts these into the program. For an embedded server, the packed library has the version.
-    private static string? BuildFact(string key) => new[] { Assembly.GetEntryAssembly(), typeof(ServerCounters).Assembly }
-        .SelectMany(assembly => assembly?.GetCustomAttributes<AssemblyMetadataAttribute>() ?? [])
-        .FirstOrDefault(fact => fact.Key == key)?.Value;
+    private static string? BuildFact(string key) =>
+        new[] { Assembly.GetEntryAssembly(), typeof(ServerCounters).Assembly }
+            .SelectMany(assembly => assembly?.GetCustomAttributes<AssemblyMetadataAttribute>() ?? [])
+            .FirstOrDefault(fact => fact.Key == key)?.Value;
 }

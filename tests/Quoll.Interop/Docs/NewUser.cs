@@ -114,7 +114,8 @@ public sealed class NewUser : IDisposable
             touch shop/src/quoll.all-runtimes
             """;
         Prerequisites.Require("git");
-        using var git = ClientProgram.Start(new ProcessStartInfo("sh", ["-euc", AddSubmodule, Root]) { WorkingDirectory = _directory });
+        using var git = ClientProgram.Start(
+            new ProcessStartInfo("sh", ["-euc", AddSubmodule, Root]) { WorkingDirectory = _directory });
         await git.FinishAsync();
     }
 

@@ -78,6 +78,6 @@ public sealed class GuestTests
         Assert.All(answers, answer => Assert.DoesNotMatch("\u2212|(?m)[\t /]\\d+,\\d+(/|$)", answer));
     }
 
-    private static async Task<TimeSpan> UptimeAsync(ServerProcess server) => TimeSpan.FromMilliseconds(
-        long.Parse(Regex.Match(await server.AskAsync("mntr"), @"zk_uptime\t(\d+)").Groups[1].Value, CultureInfo.InvariantCulture));
+    private static async Task<TimeSpan> UptimeAsync(ServerProcess server) => TimeSpan.FromMilliseconds(long.Parse(
+        Regex.Match(await server.AskAsync("mntr"), @"zk_uptime\t(\d+)").Groups[1].Value, CultureInfo.InvariantCulture));
 }

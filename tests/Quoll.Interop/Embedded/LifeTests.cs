@@ -117,8 +117,8 @@ public sealed class LifeTests : IDisposable
     public async Task Thirty_restarts_in_one_process_keep_the_data_and_leak_nothing()
     {
         using var program = Start(
-            Application.Path, "restarts", "30", "--environment=Development", $"--Quoll:clientPort={LoopbackPorts.Free()}",
-            "--Quoll:preAllocSize=64", "--Logging:LogLevel:Default=Error", "--urls=http://127.0.0.1:0",
+            Application.Path, "restarts", "30", "--environment=Development", "--Logging:LogLevel:Default=Error",
+            $"--Quoll:clientPort={LoopbackPorts.Free()}", "--Quoll:preAllocSize=64", "--urls=http://127.0.0.1:0",
             "--hostBuilder:reloadConfigOnChange=false");
 
         var stops = (await program.FinishAsync()).Select(line => line.Split(' ')[1..])

@@ -68,7 +68,8 @@ public sealed class OperatorTests
         server.WriteAppSettings(new { Quoll = new { maxClientCnxns = 77 } });
         await File.AppendAllLinesAsync(server.ConfigFile, ["maxCnxns=88"]);
         await Deadline.UntilAsync(Application.Patience, "the section is reloaded", async () =>
-            (await shell.DoAsync("reload", "--data", server.DataDirectory)).Contains("changed: maxClientCnxns: 50 -> 77"));
+            (await shell.DoAsync("reload", "--data", server.DataDirectory))
+                .Contains("changed: maxClientCnxns: 50 -> 77"));
         Assert.Equal(HttpStatusCode.OK, (await SnapshotRestoreTests.SendAsync(port, "restore", download)).Status);
         await server.UntilServingAsync();
 

@@ -4,7 +4,9 @@ using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Embedded;
 
-/// <summary>Applications that block their thread pool. <c>bench/embedded.sh</c> measures how long a write then takes.</summary>
+/// <summary>
+/// Applications that block their thread pool. <c>bench/embedded.sh</c> measures how long a write then takes.
+/// </summary>
 [Trait("server", "Quoll")]
 [Collection(nameof(Undisturbed))]
 public sealed class StarvationTests

@@ -37,7 +37,7 @@ public sealed class EmbeddedSettingsTests : ConfigScratch
     public void Elsewhere_it_is_refused_with_both_causes(string environment) => Assert.Collection(
         Read(environment, "").Errors,
         error => Assert.Contains("\"standaloneEnabled\": true", error.Message, StringComparison.Ordinal),
-        error => Assert.Contains($"dataDir is missing. In the {environment} ", error.Message, StringComparison.Ordinal));
+        error => Assert.Contains($"dataDir is missing. In the {environment}", error.Message, StringComparison.Ordinal));
 
     [Theory]
     [InlineData("\"tickTime\": 1000")]
@@ -86,22 +86,28 @@ public sealed class EmbeddedSettingsTests : ConfigScratch
     [InlineData("\"logLevel\": \"Debug\"", "Logging:LogLevel:Quoll.Server")]
     [InlineData("\"admin.serverPort\": 8081", "admin.enableServer=true")]
     [InlineData("\"tickTme\": 100", "did you mean tickTime?")]
-    public void A_setting_without_an_effect_gets_a_warning(string settings, string advice) =>
-        Assert.Contains(advice, Assert.Single(Read("Development", settings).Warnings).Message, StringComparison.Ordinal);
+    public void A_setting_without_an_effect_gets_a_warning(string settings, string advice) => Assert.Contains(
+        advice, Assert.Single(Read("Development", settings).Warnings).Message, StringComparison.Ordinal);
 
     [Fact]
     public void Each_key_may_be_written_in_any_case()
     {
-        var names = ConfigKeys.All.Select(key => key.IsPrefix ? $"{key.Name}1" : key.Name).Concat(["server.1", "group.2"]);
+        var names = ConfigKeys.All.Select(key => key.IsPrefix ? $"{key.Name}1" : key.Name);
 
-        Assert.All(names, name => Assert.Equal(name, ConfigKeys.CanonicalInAnyCase(name.ToUpperInvariant())));
+        Assert.All(
+            names.Concat(["server.1", "group.2"]),
+            name => Assert.Equal(name, ConfigKeys.CanonicalInAnyCase(name.ToUpperInvariant())));
     }
 
     [Theory]
     [InlineData("\"autopurge.snapRetainCount\": 4", "Quoll:AUTOPURGE:snapretaincount")]
     [InlineData("\"Autopurge\": { \"SnapRetainCount\": 4 }", "Quoll:autopurge.snapRetainCount")]
-    public void A_later_source_overrides_another_spelling_of_its_key(string settings, string later) =>
-        Assert.Equal(7, Read("Development", settings, KeyValuePair.Create<string, string?>(later, "7")).Config!.Storage.SnapshotsKept);
+    public void A_later_source_overrides_another_spelling_of_its_key(string settings, string later)
+    {
+        var read = Read("Development", settings, KeyValuePair.Create<string, string?>(later, "7"));
+
+        Assert.Equal(7, read.Config!.Storage.SnapshotsKept);
+    }
 
     [Fact]
     public void The_section_overrides_the_file_and_the_file_overrides_the_defaults()
@@ -139,6 +145,7 @@ public sealed class EmbeddedSettingsTests : ConfigScratch
     {
         using var json = new MemoryStream(Encoding.UTF8.GetBytes($$"""{ "Quoll": { {{settings}} } }"""));
         var root = new ConfigurationBuilder().AddJsonStream(json).AddInMemoryCollection(later).Build();
-        return new EmbeddedSettings(new SectionSettings(root.GetSection("Quoll"), root), environment).CreateSource().Read();
+        var section = new SectionSettings(root.GetSection("Quoll"), root);
+        return new EmbeddedSettings(section, environment).CreateSource().Read();
     }
 }

@@ -44,7 +44,8 @@ public sealed class RegistrationTests
 
         var report = await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
 
-        Assert.Equal("zk1:2181/app", host.Services.GetRequiredService<IOptions<ZooKeeperSettings>>().Value.ConnectionString);
+        var settings = host.Services.GetRequiredService<IOptions<ZooKeeperSettings>>().Value;
+        Assert.Equal("zk1:2181/app", settings.ConnectionString);
         Assert.Equal(HealthStatus.Unhealthy, report.Entries["quoll"].Status);
     }
 }
