@@ -89,7 +89,7 @@ measure_starvation() {
 
 table() {
   local what share
-  heading "three servers, 500 sessions" '`quoll serve`' embedded "share of the program's"
+  heading "three servers, 500 sessions" program embedded "share of the program's"
   for what in "${loads[@]}"; do
     share=$(paste <(field "$(cat "$work/embedded.$what.lines")" rounds_per_s) \
       <(field "$(cat "$work/quoll.$what.lines")" rounds_per_s) | awk '{ print $1 / $2 }' | median)

@@ -59,7 +59,7 @@ internal sealed class EmbeddedSettings(SectionSettings section, string environme
 
     private void CheckDeployment(ServerConfig config, ConfigReport report)
     {
-        if (IsDevelopment)
+        if (IsDevelopment || (config.File is not null && !File.Exists(config.File)))
             return;
 
         // With errors, the configuration may lack the members that the settings name.
@@ -79,7 +79,8 @@ internal sealed class EmbeddedSettings(SectionSettings section, string environme
             report.Errors.RemoveAll(error => error.Message.Contains(config.Storage.DataDir, StringComparison.Ordinal));
             report.Error(Problem(
                 $"dataDir is missing. In the {environment} environment, name a directory on a durable disk that a "
-                + "deployment does not replace, such as \"dataDir\": \"/var/lib/orders/quoll\""));
+                + "deployment does not replace, such as \"dataDir\": \"/var/lib/quoll\""
+                + (section.IsEmpty ? ". The section has no keys at all; check its name" : "")));
         }
     }
 

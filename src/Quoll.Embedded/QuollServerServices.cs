@@ -10,9 +10,11 @@ using Quoll.Extensions;
 namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Runs a durable Quoll server inside the application.</summary>
-[Experimental("QUOLL002")]
 public static class QuollServerServices
 {
+    // Each method has the attribute, because a call of an extension method does not name its class.
+    private const string ExperimentalId = "QUOLL002";
+
     /// <summary>
     /// Adds a server that runs as long as the host, and the default <see cref="Quoll.Client.ZooKeeperClient"/>. Unless
     /// <c>AddZooKeeper</c> names other servers, the client uses this one. If the server fails, it stops the host.
@@ -23,6 +25,7 @@ public static class QuollServerServices
     /// names a <c>zoo.cfg</c> that the others override. In the Development environment, the section may be empty.
     /// </param>
     /// <exception cref="InvalidOperationException">The services have a server already.</exception>
+    [Experimental(ExperimentalId)]
     public static IServiceCollection AddQuollServer(this IServiceCollection services, IConfiguration section)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -53,6 +56,7 @@ public static class QuollServerServices
     /// <param name="builder">The application's health checks.</param>
     /// <param name="name">The check's name.</param>
     /// <param name="tags">The tags of the check, for filtering.</param>
+    [Experimental(ExperimentalId)]
     public static IHealthChecksBuilder AddQuollServer(
         this IHealthChecksBuilder builder, string name = "quoll", IEnumerable<string>? tags = null)
     {
@@ -62,5 +66,6 @@ public static class QuollServerServices
 
     private static ServerHealthCheck CreateCheck(IServiceProvider provider) => new(
         provider.GetService<EmbeddedServer>() ?? throw new InvalidOperationException(
-            "The health check has no server. Also call AddQuollServer on the services, with a configuration section."));
+            "The health check has no server. Also call AddQuollServer on the services, with a configuration section. "
+            + "If this copy is only a client, use the health check AddZooKeeper instead."));
 }

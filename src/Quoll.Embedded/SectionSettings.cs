@@ -12,6 +12,8 @@ internal sealed class SectionSettings(IConfiguration section, IConfigurationRoot
     public string Origin { get; } =
         section is IConfigurationSection named ? $"configuration section {named.Path}" : "configuration";
 
+    public bool IsEmpty => !section.GetChildren().Any();
+
     /// <summary>The value of a key that has no parts; null if it is not set.</summary>
     public string? this[string key] => section[key];
 

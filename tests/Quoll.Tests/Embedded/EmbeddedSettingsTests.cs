@@ -58,6 +58,16 @@ public sealed class EmbeddedSettingsTests : ConfigScratch
     [Fact]
     public void Members_without_a_directory_are_told_only_of_that() => AssertRefused("dataDir is missing", Members);
 
+    [Fact]
+    public void A_missing_section_or_file_is_named()
+    {
+        var withoutFile = Read("Production", $"\"file\": \"{CfgPath.Replace('\\', '/')}\"").Errors;
+
+        Assert.EndsWith("check its name", Read("Production", "").Errors[^1].Message, StringComparison.Ordinal);
+        Assert.StartsWith("cannot be read", withoutFile[0].Message, StringComparison.Ordinal);
+        Assert.DoesNotContain(withoutFile, error => error.Message.Contains("members", StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData("the port 0", "\"clientPort\": 0")]
     [InlineData("file is empty", "\"file\": \"\"")]

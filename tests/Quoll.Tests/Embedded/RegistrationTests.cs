@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -13,6 +15,18 @@ namespace Quoll.Tests.Embedded;
 public sealed class RegistrationTests
 {
     private static readonly IConfiguration Empty = new ConfigurationBuilder().Build();
+
+    // On their class alone, the attribute would not reach a caller of an extension method.
+    [Fact]
+    public void The_package_has_two_methods_and_each_is_experimental()
+    {
+        var methods = typeof(QuollServerServices).Assembly.GetExportedTypes()
+            .SelectMany(type => type.GetMethods(BindingFlags.Public | BindingFlags.Static));
+
+        Assert.Equal(
+            ["QUOLL002", "QUOLL002"],
+            methods.Select(method => method.GetCustomAttribute<ExperimentalAttribute>()?.DiagnosticId));
+    }
 
     [Fact]
     public void A_second_server_in_one_host_is_refused()
