@@ -1,4 +1,3 @@
-using System.Net;
 using System.Text.RegularExpressions;
 using Quoll.Cli.Shell;
 using Quoll.Protocol;

@@ -1,6 +1,4 @@
-using System.Net;
 using Quoll.Cli.Backups;
-using Quoll.Cli.Init;
 using Quoll.Server.Config;
 
 namespace Quoll.Cli.Shell;

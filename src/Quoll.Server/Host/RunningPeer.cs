@@ -1,7 +1,6 @@
 using Quoll.Core;
 using Quoll.Hosting;
 using Quoll.Hosting.Clients;
-using Quoll.Server.Config;
 using Quoll.Server.Files;
 using Quoll.Server.Kerberos;
 using Quoll.Server.Loop;
