@@ -23,7 +23,7 @@ public sealed class LongestFirst : XunitTestFramework
     private static readonly string[] Long =
     [
         ".Docs.", ".Orleans", ".Exchange.", ".Ensembles.", ".Members.", ".Samples.", ".Frameworks.", ".Security.", ".Clients.", ".Compare.",
-        ".Manual.",
+        ".Manual.", ".Embedded.",
     ];
 
     protected override ITestFrameworkExecutor CreateExecutor(Assembly assembly) => new Executor(new XunitTestAssembly(assembly));

@@ -31,7 +31,9 @@ public sealed class FeedLimitTests
         using var filler = await RawClient.OpenAsync(server.Port, timeout: 600_000);
         await FillAsync(filler, 240);
 
-        var (code, printed) = await new QuollShell(server.Address).RunAsync("changes", "--after", after);
+        // For other users, the feed first replays the ACLs in the log, and may lack the memory before its first line.
+        var (code, printed) = await new QuollShell(server.Address)
+            .RunAsync(["changes", "--after", after, .. ServerGroup.Super]);
 
         Assert.Equal(1, code);
         Assert.Matches($"memory.*stopped after {after}", string.Join(' ', printed));

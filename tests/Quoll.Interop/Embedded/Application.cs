@@ -9,6 +9,12 @@ namespace Quoll.Interop.Embedded;
 /// <summary>Runs a <see cref="ServerProcess"/> inside the application <c>tests/Quoll.EmbeddedHost</c>.</summary>
 internal static class Application
 {
+    /// <summary>
+    /// An application compiles its server while it runs. Beside other tests, that can silence a leader for longer than
+    /// the default of this key, and cause an election that the test has not asked for.
+    /// </summary>
+    public const int LeaderTimeout = 5000;
+
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     // The application serves HTTP on a Unix socket, so it has no port of its own, and is reachable in any namespace.
@@ -26,11 +32,15 @@ internal static class Application
     public static ServerPlace Place { get; } = ServerPlace.Loopback with { Program = Program };
 
     /// <summary>Three applications, with the times that are their defaults.</summary>
-    public static EnsemblePlan Three { get; } = new(ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll)
+    public static EnsemblePlan ThreeWithDefaults { get; } = new(ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll)
     {
         Places = _ => Place,
         Settings = ["tickTime=2000", "initLimit=10", "syncLimit=5"],
     };
+
+    /// <summary>The same, for tests that run beside others.</summary>
+    public static EnsemblePlan Three { get; } =
+        ThreeWithDefaults with { Settings = [.. ThreeWithDefaults.Settings, $"leaderTimeout={LeaderTimeout}"] };
 
     /// <summary>Creates an application with a standalone server, without starting it.</summary>
     public static ServerProcess Standalone(Dictionary<string, string>? environment = null, params string[] settings)

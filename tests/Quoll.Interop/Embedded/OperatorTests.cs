@@ -23,7 +23,7 @@ public sealed class OperatorTests
         {
             server.WriteAppSettings(new
             {
-                Quoll = new { admin = new { enableServer = true } },
+                Quoll = new { admin = new { enableServer = true }, leaderTimeout = Application.LeaderTimeout },
                 ZooKeeper = new
                 {
                     ConnectionString = "/orders",

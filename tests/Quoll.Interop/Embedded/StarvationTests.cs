@@ -16,7 +16,7 @@ public sealed class StarvationTests
     [Fact]
     public async Task With_500_blocked_threads_in_each_copy_there_is_no_election_and_new_clients_are_served()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(Application.Three);
+        await using var ensemble = await EnsembleRun.StartAsync(Application.ThreeWithDefaults);
         await Task.WhenAll(ensemble.Servers.Select(copy => copy.UntilReadyAsync()));
         var before = await EpochAsync(ensemble[1]);
 
