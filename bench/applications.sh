@@ -7,6 +7,7 @@
 #   tls     one server with TLS 1.3. Needs openssl and its headers.
 #   three   three servers
 #   quorum  three Quoll servers with and without sslQuorum, and the latency of a lone write beside its floor
+#   events  2,000 persistent watchers at one follower, without and with TLS. Needs openssl and its headers.
 # Loads of the first three parts, all by default:
 #   get set lock insert list-1000 herd list-20000 lone-write pipelined-get pipelined-set
 cd "$(dirname "$0")/.."
@@ -15,7 +16,9 @@ cd "$(dirname "$0")/.."
 rounds=5
 seconds=0.5
 sessions=500
-all_parts=(one tls three quorum)
+watchers=2000
+burst=100
+all_parts=(one tls three quorum events)
 # Each run leaves its znodes behind, so the largest list comes last.
 all_loads=(get set lock insert lone-write pipelined-get pipelined-set herd list-1000 list-20000)
 parse_arguments "${all_parts[*]} ${all_loads[*]}" "$@"
@@ -28,6 +31,18 @@ load_with_tls() { # kind, then the load
   "$work/bin/zkload" -h "127.0.0.1:${secure_port[$1]}" -P "${pid[$1]}" -T "${@:2}"
 }
 
+# The writer is at the leader, and the watchers at one follower. The floor is a single server.
+load_follower() { # kind, then the load
+  local leader=$1 follower=$1 number
+  if [ "$1" != floor ]; then
+    number=$(leader_of "$1")
+    leader=$1-${number:?no server leads} follower=$1-$((number % 3 + 1))
+  fi
+  local ports=("${port[$leader]}" "${port[$follower]}")
+  [ -z "$tls" ] || ports=("${secure_port[$leader]}" "${secure_port[$follower]}")
+  "$work/bin/zkload" -h "127.0.0.1:${ports[0]},127.0.0.1:${ports[1]}" -P "$(pids_of "$1")" ${tls:+-T} "${@:2}"
+}
+
 run_load() { # function kind load seconds
   local options
   case $3 in
@@ -36,6 +51,7 @@ run_load() { # function kind load seconds
     herd) options=(-o herd -c "$sessions" -m 1000) ;;
     list-*) options=(-o list -c 50 -m "${3#list-}") ;;
     set-*) options=(-o set -c "${3#set-}" -k 1000) ;;
+    events-*) options=(-o events -c $((watchers + 1)) -w "$burst" -k 100 -s "${3##*-}") ;;
     lone-write) options=(-o set -c 1) ;;
     pipelined-get) options=(-c 50 -w 20 -r 100 -k 1000) ;;
     pipelined-set) options=(-c 50 -w 20 -r 0 -k 1000) ;;
@@ -100,6 +116,22 @@ quorum_tables() {
   done
 }
 
+events_table() {
+  local kind what cells=()
+  for kind in "${kinds[@]}"; do cells+=("$(name_of "$kind"), events/s"); done
+  if is_among apache "${kinds[@]}"; then cells+=("Quoll to Apache"); fi
+  heading "$watchers watchers" "${cells[@]}" "share of the floor"
+  for what in events-{plain,tls}-{100,10000}; do
+    cells=()
+    for kind in "${kinds[@]}"; do
+      cells+=("$(calc "$(of "$kind" "$what" rounds_per_s) * $burst * $watchers" %.0f)")
+    done
+    if is_among apache "${kinds[@]}"; then cells+=("$(ratio quoll apache "$what" rounds_per_s)"); fi
+    row "values of ${what##*-} bytes$([[ $what != *-tls-* ]] || echo ", TLS")" "${cells[@]}" \
+      "$(share quoll floor "$what")"
+  done
+}
+
 # ---- Parts ----
 
 one_part() {
@@ -143,6 +175,30 @@ quorum_part() {
   kinds=(floor quoll secure)
   measure load_all lone-write
   publish_output quorum quorum_tables
+}
+
+events_part() {
+  local kind i tls='' watchers=$watchers
+  [ -z "$quick" ] || watchers=50
+  compile zkload bench/load/*.c -DWITH_TLS -lssl -lcrypto
+  compile floor bench/floor/*.c -DWITH_TLS -lssl -lcrypto
+  make_certificates
+  for kind in "${kinds[@]}"; do
+    configure_all "$kind" ssl.clientAuth=none
+    for i in "${servers[@]}"; do
+      configure_tls "$kind-$i"
+      launch "$kind-$i"
+    done
+    await_all "$kind"
+  done
+  local kinds=(floor "${kinds[@]}")
+  start_floor floor
+  measure load_follower events-plain-{100,10000}
+  end_one floor
+  start_floor floor -T "$work/server.pem"
+  secure_port[floor]=${port[floor]} tls=1
+  measure load_follower events-tls-{100,10000}
+  publish_output - events_table
 }
 
 build_all

@@ -9,6 +9,7 @@ typedef struct {
     Connection connection;
     long session; /* 0 before the handshake, and after the connection has closed */
     bool watches_members;
+    bool watches_changes; /* by a persistent watch */
     bool is_queued;   /* for the next send_replies */
     bool awaits_room; /* The socket's send buffer is full. */
 
