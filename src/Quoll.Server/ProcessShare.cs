@@ -1,6 +1,6 @@
 namespace Quoll.Server;
 
-/// <summary>What a server may assume about its process, which is its own or that of an application.</summary>
+/// <summary>Describes the resources of the process that the server may use and change.</summary>
 /// <param name="Memory">Returns the server's memory for the operator's limit of the tree, or for 0 without one.</param>
 /// <param name="Variable">Returns the value of an environment variable that is meant for the server.</param>
 /// <param name="OwnsHeap">The server may force collections, and set the limit of the heap.</param>

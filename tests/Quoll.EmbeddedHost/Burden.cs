@@ -1,6 +1,6 @@
 namespace Quoll.EmbeddedHost;
 
-/// <summary>What a careless application does to its process.</summary>
+/// <summary>Blocks the thread pool and fills the heap, as a careless application does.</summary>
 internal sealed class Burden
 {
     private const int Objects = 4_000_000;
