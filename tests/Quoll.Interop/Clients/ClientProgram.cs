@@ -86,10 +86,13 @@ internal sealed class ClientProgram : IDisposable
     public async Task<string> ExpectAsync(
         Func<string, bool> isExpected, [CallerArgumentExpression(nameof(isExpected))] string expected = "")
     {
+        var start = Stopwatch.GetTimestamp();
         while (await NextLineAsync($"the line '{expected}'") is { } line)
         {
             if (isExpected(line))
                 return line;
+            if (Stopwatch.GetElapsedTime(start) > EndsWithin)
+                throw new TimeoutException($"did not see the line '{expected}' within {EndsWithin}\n{_everything}");
         }
 
         throw new EndOfStreamException($"the program ended before it printed '{expected}'\n{_everything}");

@@ -50,8 +50,11 @@ public sealed class QueuesTests(RecipeServers servers)
     public async Task The_demonstration_runs_with_one_command()
     {
         using var sample = SampleProgram.Start("Queues");
-        await sample.ExpectAsync(line => line.Contains(" has completed ", StringComparison.Ordinal));
-        await sample.ExpectAsync(line => line.Contains(" starts as number 4 of 4: ", StringComparison.Ordinal));
+
+        // The queues are independent, so either can be first.
+        List<string> awaited = [" has completed ", " starts as number 4 of 4: "];
+        while (awaited.Count > 0)
+            awaited.RemoveAll((await sample.ExpectAsync(line => awaited.Exists(line.Contains))).Contains);
         await sample.FinishAsync();
     }
 

@@ -16,9 +16,12 @@ internal static class SampleProgram
             Built(sample),
             [role, .. arguments, "--attended", "--connect", connectionString, "--session-timeout", $"{SessionTimeout.TotalSeconds}"]);
 
-    /// <summary>Starts the demonstration, on its own servers.</summary>
+    /// <summary>
+    /// Starts the demonstration, on its own servers. No test waits for one of its sessions to expire, so they get a
+    /// timeout that a busy machine does not reach.
+    /// </summary>
     public static ClientProgram Start(string sample) =>
-        ClientProgram.Start(Built(sample), "--attended");
+        ClientProgram.Start(Built(sample), "--attended", "--session-timeout", "30");
 
     /// <summary>Starts the demonstration as a user does: it runs until a signal stops it.</summary>
     public static ClientProgram StartDemonstration(string sample, string? connectionString = null) =>
