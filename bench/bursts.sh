@@ -3,7 +3,7 @@
 . bench/lib.sh
 . bench/servers.sh
 kinds=(quoll)
-all_loads=(get set create lock pipelined-get pipelined-set lone-get tls-get)
+all_loads=(get set create lock insert pipelined-get pipelined-set lone-get tls-get)
 
 # Sets ${loads[@]}, and $baseline to the program that follows --against.
 # shellcheck disable=SC2034 # The scripts that source this file read both.
@@ -55,6 +55,7 @@ send_bursts() { # load, then options and servers for zkpair
   local shape
   case $1 in
     pipelined-*) shape=(-c 50 -w 20 -n 3) ;;
+    insert) shape=(-c 500 -n 2) ;;
     lone-*) shape=(-c 1 -n 100) ;;
     tls-*) shape=(-c 20 -n 30 -T) ;;
     *) shape=(-c 500 -n 3) ;;

@@ -2,7 +2,7 @@
 # Counts the instructions and system calls that the native program needs for a request. Prints Markdown.
 # Needs Valgrind, and openssl with its headers.
 #   bench/count.sh [--against PROGRAM] [options of lib.sh] [load...]
-# Loads, all by default: get set create lock pipelined-get pipelined-set lone-get tls-get
+# Loads, all by default: get set create lock insert pipelined-get pipelined-set lone-get tls-get
 # With --against, it also counts that program, and exits with 1 if a load exceeds its counts by more than the limits.
 # PROFILES can name a folder that keeps the profiles, for callgrind_annotate.
 cd "$(dirname "$0")/.." || exit

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 static const char usage[] =
-    "usage: zkpair [options] get|set|create|lock PID@ADDRESS:PORT...\n"
+    "usage: zkpair [options] get|set|create|lock|insert PID@ADDRESS:PORT...\n"
     "Prints a line of key=value pairs for each server, with the medians of its bursts, and of their ratios to the\n"
     "first server's burst in the same round. The servers must be empty. Exits with 2 if a request fails.\n"
     "\n"
@@ -29,7 +29,7 @@ enum { KEY_COUNT = 1000, DATA_SIZE = 100, PATH_SIZE = 64, WARM_UP_BURSTS = 2, SE
 enum { SESSION_TIMEOUT_MS = 600000, PATIENCE_MS = 30000, EVENTS_AT_A_TIME = 256 };
 enum { LOCK_CREATE, LOCK_LIST, LOCK_DELETE, LOCK_STAGES };
 
-typedef enum { GETS, SETS, CREATES, LOCKS } Load;
+typedef enum { GETS, SETS, CREATES, LOCKS, INSERTS } Load;
 
 typedef struct {
     Connection connection;
@@ -81,6 +81,23 @@ static void add_lock_request(Session *session) {
     }
 }
 
+/* The two multis of zkload's insert, in turn. */
+static void add_insert_request(Session *session) {
+    static const char *const names[] = {"/log-entry", "/block", "/part", NULL};
+    Connection *connection = &session->connection;
+    begin_multi(connection);
+    if (session->sent % 2 == 0) {
+        multi_check(connection, "/pair");
+        multi_set_data(connection, path_of(session->number, ""), DATA_SIZE);
+        for (int i = 0; names[i] != NULL; i++)
+            multi_create(connection, path_of(session->number, names[i]), DATA_SIZE);
+    } else {
+        for (int i = 0; names[i] != NULL; i++)
+            multi_delete(connection, path_of(session->number, names[i]));
+    }
+    end_multi(connection);
+}
+
 static void add_request(Session *session) {
     char child[24];
     switch (options.load) {
@@ -96,6 +113,9 @@ static void add_request(Session *session) {
         break;
     case LOCKS:
         add_lock_request(session);
+        break;
+    case INSERTS:
+        add_insert_request(session);
         break;
     }
 }
@@ -113,6 +133,8 @@ static void check_reply(const uint8_t *reply) {
 
 static void take_reply(Session *session, const uint8_t *reply) {
     check_reply(reply);
+    if (options.load == INSERTS && read_int(reply + REPLY_HEADER_SIZE) < 0)
+        fail("a multi failed"); /* Its header has no error, but its results have no type. */
     if (options.load == LOCKS && session->answered % LOCK_STAGES == LOCK_CREATE) {
         const uint8_t *path = reply + REPLY_HEADER_SIZE;
         snprintf(session->lock, sizeof session->lock, "%.*s", read_int(path), path + INT_SIZE);
@@ -272,8 +294,10 @@ static void run_command(void) {
 }
 
 static Load parse_load(const char *name) {
-    static const char *const names[] = {[GETS] = "get", [SETS] = "set", [CREATES] = "create", [LOCKS] = "lock"};
-    for (Load load = GETS; load <= LOCKS; load++) {
+    static const char *const names[] = {
+        [GETS] = "get", [SETS] = "set", [CREATES] = "create", [LOCKS] = "lock", [INSERTS] = "insert",
+    };
+    for (Load load = GETS; load <= INSERTS; load++) {
         if (strcmp(name, names[load]) == 0)
             return load;
     }
