@@ -34,6 +34,12 @@ internal sealed class PolledSocket(Socket socket, Poller poller, int bufferSize)
 
     public Poller Poller => poller;
 
+    /// <summary>Called on the poller's thread after each event, for a reader that does not use the stream.</summary>
+    public Action? OnEvent { get => Volatile.Read(ref field); set => Interlocked.Exchange(ref field, value); }
+
+    /// <summary>False if there was no event since the last <see cref="ReceiveReported"/>.</summary>
+    public bool HasReported => _incoming != Incoming.Nothing || IsAborted;
+
     /// <summary>Its number at the poller. Unlike a descriptor, a late event cannot find it reused.</summary>
     public uint Number { get; set; }
 
@@ -101,7 +107,7 @@ internal sealed class PolledSocket(Socket socket, Poller poller, int bufferSize)
     /// </summary>
     public int ReceiveReported(Span<byte> buffer)
     {
-        if (_incoming == Incoming.Nothing && !IsAborted)
+        if (!HasReported)
             return WouldBlock;
         if (buffer.IsEmpty)
             return 0;
@@ -164,6 +170,7 @@ internal sealed class PolledSocket(Socket socket, Poller poller, int bufferSize)
         }
 
         Interlocked.Exchange(ref _nextEvent, null)?.SetResult();
+        OnEvent?.Invoke();
     }
 
     protected override Stream OpenStream() => new PolledStream(this);

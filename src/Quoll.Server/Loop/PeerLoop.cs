@@ -327,13 +327,15 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
     private void Dispatch(ReplyBatch replies)
     {
         var outbox = _peer.Outbox;
+
+        // A proposal's way to a follower's disk is longer than that to our own, so it leaves first.
+        Links?.Take(outbox.Peers);
         if (outbox.Disk.Effects.Count > 0)
         {
             _log.Take(outbox.Disk.Effects);
             _snapshots.Take(outbox.Disk.Effects);
         }
 
-        Links?.Take(outbox.Peers);
         foreach (var notice in outbox.Notices)
             _onNotice(notice);
         if (outbox.Audited.Count > 0)

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Connections;
 using Quoll.Core;
 using Quoll.Core.Zab;
 using Quoll.Protocol;
+using Quoll.Server.Epoll;
 using Quoll.Server.Loop;
 using Quoll.Server.Ports;
 using Quoll.Server.Tls;
@@ -12,8 +13,9 @@ using Quoll.Server.Tls;
 namespace Quoll.Server.Peers;
 
 /// <summary>
-/// A connection between the quorum ports of two servers. Its own task reads; all else happens on the loop. Data is sent in order: bytes at
-/// once, and parts of the history by a temporary thread, which reads them from disk.
+/// A connection between the quorum ports of two servers. An <see cref="ILinkReader"/> receives; all else happens on the
+/// loop. Data is sent in order: bytes at once, and parts of the history by a temporary thread, which reads them from
+/// disk.
 /// </summary>
 internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
 {
@@ -27,8 +29,9 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
     private const int SignOfLifeInterval = 100;
 
     private readonly Queue<Outgoing> _waiting = new();
+    private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ConnectionContext? _context;
-    private TaskCompletionSource? _taken;
+    private ILinkReader? _reader;
     private ReadOnlySequence<byte> _arrived;
     private byte[] _received = [];
     private int _start;
@@ -65,34 +68,33 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
     /// <param name="begin">Reports the new connection to the peer.</param>
     public async Task RunAsync(ConnectionContext context, Action<QuorumPeer> begin)
     {
-        _context = context;
+        _reader = context is PolledSocket polled
+            ? new PolledLinkReader(polled, this, loop)
+            : new PipeLinkReader(context.Transport.Input, this, loop);
         Remote = RemoteAddress.Of(context.RemoteEndPoint);
         context.Tcp?.ContinuesInline = true;
-        loop.Post(begin);
+        loop.Post(peer =>
+        {
+            _context = context;
+            begin(peer);
+        });
         try
         {
-            var input = context.Transport.Input;
-            while (true)
-            {
-                var result = await input.ReadAsync();
-                if (result.IsCanceled)
-                    return;
-                if (!result.Buffer.IsEmpty)
-                    await HandOverAsync(InputKind.LinkReceived, result.Buffer);
-                input.AdvanceTo(result.Buffer.End);
-                if (result.IsCompleted)
-                    return;
-            }
-        }
-        catch (Exception e) when (e is OperationCanceledException or IOException or SocketException)
-        {
-            // The other server disconnected: the peer is told below.
+            await _reader.RunAsync();
         }
         finally
         {
             // The loop writes to the pipes, so they must exist until it has handled this input.
-            await HandOverAsync(InputKind.LinkEnded, default);
+            loop.Post(new Input(InputKind.LinkEnded, this));
+            await _released.Task;
         }
+    }
+
+    /// <summary>Queues received bytes for the loop. They must stay valid until it resumes the reader.</summary>
+    public void Offer(ReadOnlySequence<byte> bytes)
+    {
+        _arrived = bytes;
+        loop.Enqueue(new Input(InputKind.LinkReceived, this));
     }
 
     /// <summary>On the loop: copies the received bytes, and lets the reader continue unless too many wait.</summary>
@@ -116,7 +118,7 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
         }
 
         if (_kept && (_ended || _end - _start <= links.MaxPacketSize))
-            Release();
+            Resume();
     }
 
     /// <summary>On the loop: sends bytes.</summary>
@@ -175,7 +177,7 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
         if (!well)
             Abort();
         if (_ended)
-            Release();
+            _released.TrySetResult();
     }
 
     /// <summary>On the loop: the connection has ended.</summary>
@@ -186,7 +188,7 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
             _context?.Abort();
         _ended = true;
         if (!_busy)
-            Release();
+            _released.TrySetResult();
     }
 
     /// <summary>Ends the connection at once.</summary>
@@ -197,28 +199,13 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
         if (_context is not { } context)
             return;
         context.Abort();
-        context.Transport.Input.CancelPendingRead();
+        _reader!.Stop();
     }
 
-    // The reader continues on the thread that takes its bytes, so that a link does not depend on the thread pool. It
-    // only queues its next input there. Closing the connection takes longer, and is left to the pool.
-    private async Task HandOverAsync(InputKind kind, ReadOnlySequence<byte> bytes)
+    private void Resume()
     {
-        _arrived = bytes;
-        var taken = new TaskCompletionSource(kind == InputKind.LinkEnded
-            ? TaskCreationOptions.RunContinuationsAsynchronously
-            : TaskCreationOptions.None);
-        _taken = taken;
-        loop.Post(new Input(kind, this));
-        await taken.Task;
-    }
-
-    private void Release()
-    {
-        var taken = _taken;
-        _taken = null;
         _kept = false;
-        taken?.TrySetResult();
+        _reader!.Resume();
     }
 
     private void Keep(ReadOnlySequence<byte> bytes)
@@ -323,9 +310,10 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
     private void Finish()
     {
         _ended = true;
-        _context?.Transport.Input.CancelPendingRead();
+        if (_context is not null)
+            _reader!.Stop();
         if (_kept)
-            Release();
+            Resume();
     }
 
     /// <summary>Bytes, or a part of the history.</summary>

@@ -96,4 +96,44 @@ public sealed class PeerLinkTests
         await run.WaitAsync(Timeout, TestContext.Current.CancellationToken);
         Assert.Empty(host.Failures);
     }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Bytes_that_the_login_has_read_ahead_are_received(bool polls)
+    {
+        using var host = new LoopHost();
+        var (here, there) = await host.DialAsync(polls);
+        await using var dialed = here;
+        await there.SendAsync(new byte[10], TestContext.Current.CancellationToken);
+        var ahead = await dialed.Transport.Input.ReadAtLeastAsync(10, TestContext.Current.CancellationToken);
+        dialed.Transport.Input.AdvanceTo(ahead.Buffer.GetPosition(4));
+        var link = new PeerLink(host.Loop, host.Links);
+
+        var run = link.RunAsync(dialed, _ => { });
+
+        Assert.True(await host.Loop.AskAsync(_ => link.HasReceived));
+        there.Close();
+        await run.WaitAsync(Timeout, TestContext.Current.CancellationToken);
+    }
+
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(true, 10)]
+    [InlineData(true, 32 * 1024)]
+    [InlineData(true, 40_000)]
+    [InlineData(false, 10)]
+    public async Task A_link_ends_if_the_close_has_arrived_together_with_the_last_bytes(bool polls, int length)
+    {
+        using var host = new LoopHost();
+        var (here, there) = await host.DialAsync(polls);
+        await using var dialed = here;
+        await there.SendAsync(new byte[length], TestContext.Current.CancellationToken);
+        there.Close();
+
+        var run = new PeerLink(host.Loop, host.Links).RunAsync(dialed, _ => { });
+
+        await run.WaitAsync(Timeout, TestContext.Current.CancellationToken);
+        Assert.Empty(host.Failures);
+    }
 }
