@@ -23,11 +23,18 @@ public enum ClientEffectKind
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ClientEffect(ClientEffectKind Kind, Client Client, int Offset, int Length)
 {
+    private readonly int _length = Length;
+
+    public int Length { get => _length; init => _length = value; }
+
     /// <summary>If set, the range refers to these bytes instead of the lane's.</summary>
     internal SharedBytes? Shared { get; init; }
 
     /// <summary>If set, the range consists of events, and the host sends only these.</summary>
     internal EventSelection? Selection { get; init; }
+
+    /// <summary>Makes the range longer. Unlike <c>with</c>, this does not write the references again.</summary>
+    internal static void Extend(ref ClientEffect effect, int length) => Unsafe.AsRef(in effect._length) += length;
 }
 
 /// <summary>Replies, events and closes, in the order in which each connection must see them.</summary>
@@ -286,20 +293,22 @@ public sealed class ClientLane
         if (!EndsWithRange(client))
             return false;
         ref var last = ref LastOf(client);
-        var (gap, selection) = (offset - last.Offset - last.Length, last.Selection);
+        var gap = offset - last.Offset - last.Length;
         if (last.Shared != _events.Bytes || gap > MaxSkipped)
             return false;
         if (gap > 0)
-            (selection ??= new EventSelection()).Skip(last.Length, last.Length + gap);
-        last = last with { Length = _events.Length - last.Offset, Selection = selection };
+        {
+            last = last with { Selection = last.Selection ?? new EventSelection() };
+            last.Selection.Skip(last.Length, last.Length + gap);
+        }
+
+        ClientEffect.Extend(ref last, _events.Length - last.Offset - last.Length);
         return true;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool EndsAt(Client client, int offset) =>
         EndsWithRange(client) && LastOf(client) is { Shared: null } last && last.Offset + last.Length == offset;
-
-    private static void Extend(ref ClientEffect last, int length) => last = last with { Length = last.Length + length };
 
     private void Add(in ClientEffect effect)
     {
@@ -312,7 +321,7 @@ public sealed class ClientLane
         if (Withheld is not null)
             Withheld.Add(client, Bytes.Written.Slice(offset, length));
         else if (EndsAt(client, offset))
-            Extend(ref LastOf(client), length);
+            ClientEffect.Extend(ref LastOf(client), length);
         else
             Add(new ClientEffect(ClientEffectKind.Send, client, offset, length));
     }

@@ -17,7 +17,7 @@ internal sealed class WatchManager(PeerOptions options, Outbox outbox, ClientReg
     private const int SyncConnected = 3;
     private const long NoZxid = -1;
     private readonly ClientLane _lane = outbox.Clients;
-    private readonly List<Client> _fired = [];
+    private readonly List<int> _fired = [];   // indexes of clients, because storing a reference costs more
     private long _trigger;
     private int _next;   // the first change whose watches have not fired
 
@@ -53,6 +53,12 @@ internal sealed class WatchManager(PeerOptions options, Outbox outbox, ClientReg
     /// <param name="mayPause">False if all events must be sent now.</param>
     public void Trigger(ZnodeChanges changes, long zxid, bool mayPause)
     {
+        if (Data.WatchCount + Children.WatchCount == 0)
+        {
+            _lane.OwesEvents = false;
+            return;
+        }
+
         var (work, bytes) = (_lane.Work.Visits + StepWork.Limit, _lane.Bytes.Length + (_lane.Budget.Limit / 32));
         for (_next = _lane.OwesEvents ? _next : 0; _next < changes.All.Length; _next++)
         {
@@ -101,13 +107,15 @@ internal sealed class WatchManager(PeerOptions options, Outbox outbox, ClientReg
     {
         var sent = 0;
         var frame = -1;
-        foreach (var client in _fired)
+        var isOpen = _fired.Count > 0 && Access.Allows(acl, Permissions.Read, []);
+        foreach (var index in _fired)
         {
+            var client = clients.At(index);
             if (client.LastTrigger == _trigger)
                 continue;
             client.LastTrigger = _trigger;
             sent++;
-            if (!Access.Allows(acl, Permissions.Read, client.Identities))
+            if (!isOpen && !Access.Allows(acl, Permissions.Read, client.Identities))
                 continue;
 
             // All clients receive the same bytes.

@@ -96,15 +96,15 @@ internal sealed class WatchTable : ISessionPaths
             Change(watch, WatchModes.None);
     }
 
-    /// <summary>Adds the connections that watch exactly this path to the list, and consumes their one-shot watches.</summary>
-    public void Fire(ReadOnlySpan<byte> path, List<Client> fired)
+    /// <summary>Adds the indexes of the connections that watch this path, and uses up one-shot watches.</summary>
+    public void Fire(ReadOnlySpan<byte> path, List<int> fired)
     {
         var at = FindPath(path);
         for (var watch = at == 0 ? 0 : _paths[at].First; watch != 0;)
         {
             ref var entry = ref _watches[watch];
             var next = entry.NextOfPath;
-            fired.Add(_clientAt(entry.Client));
+            fired.Add(entry.Client);
             Change(watch, entry.Modes & ~WatchModes.Standard);
             watch = next;
         }
@@ -116,14 +116,14 @@ internal sealed class WatchTable : ISessionPaths
     /// </summary>
     public bool HasRecursiveOfLength(int length) => _recursiveByLength.ContainsKey(length);
 
-    /// <summary>Adds the connections that have a recursive watch on this ancestor of a changed path to the list.</summary>
-    public void FireRecursive(ReadOnlySpan<byte> ancestor, List<Client> fired)
+    /// <summary>Adds the indexes of those that have a recursive watch on this ancestor of a changed path.</summary>
+    public void FireRecursive(ReadOnlySpan<byte> ancestor, List<int> fired)
     {
         var at = FindPath(ancestor);
         for (var watch = at == 0 ? 0 : _paths[at].First; watch != 0; watch = _watches[watch].NextOfPath)
         {
             if ((_watches[watch].Modes & WatchModes.PersistentRecursive) != 0)
-                fired.Add(_clientAt(_watches[watch].Client));
+                fired.Add(_watches[watch].Client);
         }
     }
 

@@ -72,20 +72,20 @@ public sealed class WatchTableModelTests
 
     private void Fire(string path)
     {
-        var fired = new List<Client>();
+        var fired = new List<int>();
         _table.Fire(Utf8(path), fired);
         var expected = _model.Keys.Where(key => key.Path == path).ToList();
-        Assert.Equal(expected.Select(key => key.Client.Index).Order(), fired.Select(client => client.Index).Order());
+        Assert.Equal(expected.Select(key => key.Client.Index).Order(), fired.Order());
         foreach (var key in expected)
             SetModel(key, _model[key] & ~WatchModes.Standard);
     }
 
     private void FireRecursive(string path)
     {
-        var fired = new List<Client>();
+        var fired = new List<int>();
         _table.FireRecursive(Utf8(path), fired);
         var expected = _model.Where(pair => pair.Key.Path == path && (pair.Value & WatchModes.PersistentRecursive) != 0).ToList();
-        Assert.Equal(expected.Select(pair => pair.Key.Client.Index).Order(), fired.Select(client => client.Index).Order());
+        Assert.Equal(expected.Select(pair => pair.Key.Client.Index).Order(), fired.Order());
         Assert.True(expected.Count == 0 || _table.HasRecursiveOfLength(path.Length));
     }
 
