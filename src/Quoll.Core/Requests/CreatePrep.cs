@@ -185,7 +185,8 @@ internal sealed class CreatePrep(Database database, AccessControl access, Pendin
         return _path.AsSpan(0, path.Length + digits);
     }
 
-    private ZnodeView NewZnode(CreateMode mode, ReadOnlySpan<byte> path, CreateTtlRequest request, int acl, in WriteContext context)
+    private ZnodeView NewZnode(
+        CreateMode mode, ReadOnlySpan<byte> path, in CreateTtlRequest request, int acl, in WriteContext context)
     {
         var owner = IsEphemeral(mode) ? context.SessionId
             : mode == CreateMode.Container ? EphemeralOwner.Container
@@ -200,7 +201,8 @@ internal sealed class CreatePrep(Database database, AccessControl access, Pendin
         };
     }
 
-    private void WriteTxn(OpCode op, JuteBytes path, CreateTtlRequest request, int acl, int parentCVersion, LaneBuffer txn)
+    private void WriteTxn(
+        OpCode op, JuteBytes path, in CreateTtlRequest request, int acl, int parentCVersion, LaneBuffer txn)
     {
         var writer = new JuteWriter(txn);
         var list = _acls[acl].Vector;

@@ -14,9 +14,9 @@ internal static class EphemeralChange
             return IsOne(op, reader);
         for (var header = MultiHeader.Read(ref reader); !header.Done && !reader.Malformed; header = MultiHeader.Read(ref reader))
         {
-            if (IsOne(MultiRequest.EffectiveOp((OpCode)header.Type, reader), reader))
+            var part = reader;
+            if (IsOne(MultiRequest.ReadEffectiveOp((OpCode)header.Type, ref reader), part))
                 return true;
-            MultiRequest.Skip((OpCode)header.Type, ref reader);
         }
 
         return false;

@@ -98,7 +98,7 @@ internal sealed class ExtensionPrep(
     {
         Invariant.Holds(pending.TryGet(path, out var node) && node.ChildCount == 0);
         pending.TryGet(ZnodePath.Parent(path), out var parent);
-        pending.Delete(path, _context.Zxid, node, parent);
+        pending.Delete(path, _context.Zxid, ref node, ref parent);
         parts.Add(OpCode.Delete, new DeleteTxn(path));
     }
 

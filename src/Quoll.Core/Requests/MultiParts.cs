@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
 
@@ -34,10 +35,8 @@ internal sealed class MultiParts(LaneBuffer txn)
     public void Begin(OpCode type)
     {
         _start = txn.Length;
-        var writer = new JuteWriter(txn);
-        writer.WriteInt((int)type);
-        writer.WriteInt(0);
-        writer.Commit();
+        BinaryPrimitives.WriteInt32BigEndian(txn.GetSpan(PartHeader), (int)type);
+        txn.Advance(PartHeader);   // End writes the length
     }
 
     /// <summary>Keeps the part if its operation has succeeded, and drops it otherwise. Returns the argument.</summary>

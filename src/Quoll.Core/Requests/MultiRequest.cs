@@ -17,9 +17,8 @@ internal static class MultiRequest
         {
             var op = (OpCode)header.Type;
             var isChange = IsChange(op) || (withExtensions && IsExtendedChange(op));
-            if (reader.Malformed || !isChange || !IsAcceptable(op, reader))
+            if (reader.Malformed || !isChange || !TrySkipChange(op, ref reader))
                 return false;
-            Skip(op, ref reader);
             count++;
         }
 
@@ -34,13 +33,20 @@ internal static class MultiRequest
         var reads = 0;
         for (var header = MultiHeader.Read(ref reader); !header.Done && !reader.Malformed; header = MultiHeader.Read(ref reader))
         {
-            if (IsRead((OpCode)header.Type, withExtensions))
+            var op = (OpCode)header.Type;
+            if (IsRead(op, withExtensions))
+            {
                 reads++;
-            else if (IsChange((OpCode)header.Type) && IsAcceptable((OpCode)header.Type, reader))
+                Skip(op, ref reader);
+            }
+            else if (IsChange(op) && TrySkipChange(op, ref reader))
+            {
                 changes++;
+            }
             else
+            {
                 return false;
-            Skip((OpCode)header.Type, ref reader);
+            }
         }
 
         return !reader.Malformed && (changes == 0 || reads == 0);
@@ -117,14 +123,18 @@ internal static class MultiRequest
 
     /// <summary>
     /// Returns the operation that a part amounts to: a create with a container's flags creates a container, and a createTTL without a TTL's
-    /// flags is a plain create. (<paramref name="reader"/> is at the part's body and is not moved.)
+    /// flags is a plain create. Moves past the part's body.
     /// </summary>
-    public static OpCode EffectiveOp(OpCode op, JuteReader reader)
+    public static OpCode ReadEffectiveOp(OpCode op, scoped ref JuteReader reader)
     {
         if (op is OpCode.Create or OpCode.Create2)
             return CreateRequest.Read(ref reader).Flags == (int)CreateMode.Container ? OpCode.CreateContainer : op;
         if (op != OpCode.CreateTtl)
+        {
+            Skip(op, ref reader);
             return op;
+        }
+
         var flags = (CreateMode)CreateTtlRequest.Read(ref reader).Flags;
         return flags is CreateMode.PersistentTtl or CreateMode.PersistentSequentialTtl ? op
             : flags == CreateMode.Container ? OpCode.CreateContainer : OpCode.Create;
@@ -172,14 +182,18 @@ internal static class MultiRequest
         op is OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateIfNotExists;
 
     // In a multi, a missing path, a missing ACL or bad flags make the whole request malformed. Elsewhere they have errors of their own.
-    private static bool IsAcceptable(OpCode op, JuteReader reader)
+    private static bool TrySkipChange(OpCode op, scoped ref JuteReader reader)
     {
         // Every operation begins with its path.
         var start = reader;
         if (start.ReadBytes().IsNull)
             return false;
         if (!HasCreateRequest(op))
+        {
+            Skip(op, ref reader);
             return true;
+        }
+
         var create = CreateRequest.Read(ref reader);
         return !create.Acl.IsNull && create.Flags is >= 0 and <= (int)CreateMode.Container;
     }

@@ -77,7 +77,7 @@ internal sealed class PendingChanges : IHashChains
             return view.Exists;
         }
 
-        var node = _tree.Find(path);
+        var node = _tree.LastParent.Find(path);
         if (node == 0 || IsClosing(node))
         {
             view = default;
@@ -85,17 +85,14 @@ internal sealed class PendingChanges : IHashChains
         }
 
         ref var znode = ref _tree[node];
-        view = new ZnodeView
-        {
-            Exists = true,
-            Stat = _tree.PersistedStatOf(node),
-            ChildCount = _tree.ChildCountOf(node),
-            Acl = znode.Acl,
-            DataLength = Math.Max(znode.DataLength, 0),
-            ContentCrc = znode.ContentCrc,
-            DigestBefore = _tree.DigestOf(node, path),
-            SizeBefore = _tree.SizeOf(node, path),
-        };
+        view.Exists = true;
+        view.Stat = _tree.PersistedStatOf(node);
+        view.ChildCount = _tree.ChildCountOf(node);
+        view.Acl = znode.Acl;
+        view.DataLength = Math.Max(znode.DataLength, 0);
+        view.ContentCrc = znode.ContentCrc;
+        view.DigestBefore = DigestOf(path, znode.ContentCrc, view.Stat);
+        view.SizeBefore = TreeSize.Of(path, znode.DataLength, view.Stat.EphemeralOwner);
         return true;
     }
 
@@ -104,28 +101,19 @@ internal sealed class PendingChanges : IHashChains
     {
         if (path.Length == 1 && path[0] == '/')
             path = default;
-        var digest = _digests && view.Exists && TreeDigest.Counts(path) ? TreeDigest.Node(view.ContentCrc, view.Stat) : 0;
+        var digest = view.Exists ? DigestOf(path, view.ContentCrc, view.Stat) : 0;
         var size = view.Exists ? TreeSize.Of(path, view.DataLength, view.Stat.EphemeralOwner) : 0;
         var totals = Totals;
         _totals = (totals.Digest - view.DigestBefore + digest, totals.Bytes - view.SizeBefore + size);
         var hash = HashIndex.Hash(_seed, 0, path);
-        var found = Find(path, hash);
-        if (_recording)
-            _undo.Add(found == 0 ? new Undo(0, 0, default) : new Undo(found, _entries[found].Zxid, _entries[found].View));
+        var found = Find(path, hash) is > 0 and var known ? known : Allocate(path, hash);
+        var entry = _entries[found];
         if (view.Exists)
             _tree.Acls.AddReference(view.Acl);
-        if (found == 0)
-        {
-            found = Allocate(path, hash);
-            if (_recording)
-                _undo[^1] = new Undo(found, 0, default);
-        }
-        else if (_entries[found].View.Exists && !_recording)
-        {
-            _tree.Acls.Release(_entries[found].View.Acl);
-        }
-
-        var entry = _entries[found];
+        if (_recording)
+            _undo.AddInPlace().Set(found, entry);
+        else if (entry.View.Exists)
+            _tree.Acls.Release(entry.View.Acl);
         SetView(entry, view);
         entry.View.DigestBefore = digest;
         entry.View.SizeBefore = size;
@@ -134,11 +122,12 @@ internal sealed class PendingChanges : IHashChains
         entry.Zxid = zxid;
     }
 
-    /// <summary>Records the deletion of a znode, with the views that <see cref="TryGet"/> has returned.</summary>
-    public void Delete(ReadOnlySpan<byte> path, long zxid, in ZnodeView node, in ZnodeView parent)
+    /// <summary>Records the deletion of a znode, and changes the views from <see cref="TryGet"/>.</summary>
+    public void Delete(ReadOnlySpan<byte> path, long zxid, ref ZnodeView node, ref ZnodeView parent)
     {
-        RemoveChild(ZnodePath.Parent(path), zxid, parent);
-        Put(path, zxid, node with { Exists = false });
+        RemoveChild(ZnodePath.Parent(path), zxid, ref parent);
+        node.Exists = false;
+        Put(path, zxid, node);
     }
 
     /// <summary>Begins a request: changes from here on can be rolled back.</summary>
@@ -153,7 +142,7 @@ internal sealed class PendingChanges : IHashChains
     public void Commit()
     {
         _recording = false;
-        foreach (var undo in _undo)
+        foreach (ref readonly var undo in CollectionsMarshal.AsSpan(_undo))
         {
             if (undo.View.Exists)
                 _tree.Acls.Release(undo.View.Acl);
@@ -166,14 +155,14 @@ internal sealed class PendingChanges : IHashChains
         _recording = false;
         for (var i = _undo.Count - 1; i >= 0; i--)
         {
-            var (index, zxid, view) = _undo[i];
-            var entry = _entries[index];
+            var undo = _undo[i];
+            var entry = _entries[undo.Entry];
             if (entry.View.Exists)
                 _tree.Acls.Release(entry.View.Acl);
-            SetView(entry, view);
-            entry.Zxid = zxid;
-            if (zxid == 0)
-                Free(index);
+            SetView(entry, undo.View);
+            entry.Zxid = undo.Zxid;
+            if (undo.Zxid == 0)
+                Free(undo.Entry);
         }
 
         _undo.Clear();
@@ -234,7 +223,8 @@ internal sealed class PendingChanges : IHashChains
                 continue;
             var path = entry.Path.AsSpan(0, entry.Length);
             TryGet(ZnodePath.Parent(path), out var parent);
-            Delete(path, zxid, entry.View, parent);
+            var node = entry.View;
+            Delete(path, zxid, ref node, ref parent);
             onDeleted(path);
         }
     }
@@ -276,13 +266,20 @@ internal sealed class PendingChanges : IHashChains
         if (Find(path) != 0)
             return;
         TryGet(ZnodePath.Parent(path), out var parent);
-        RemoveChild(ZnodePath.Parent(path), zxid, parent);
+        RemoveChild(ZnodePath.Parent(path), zxid, ref parent);
         _totals = (_totals.Digest - _tree.DigestOf(node, path), _totals.Bytes - _tree.SizeOf(node, path));
         onDeleted(path);
     }
 
-    private void RemoveChild(ReadOnlySpan<byte> path, long zxid, in ZnodeView parent) =>
-        Put(path, zxid, parent with { ChildCount = parent.ChildCount - 1, Stat = parent.Stat with { Pzxid = zxid } });
+    private void RemoveChild(ReadOnlySpan<byte> path, long zxid, ref ZnodeView parent)
+    {
+        parent.ChildCount--;
+        parent.Stat = parent.Stat with { Pzxid = zxid };
+        Put(path, zxid, parent);
+    }
+
+    private ulong DigestOf(ReadOnlySpan<byte> path, uint content, in StatPersisted stat) =>
+        _digests && TreeDigest.Counts(path) ? TreeDigest.Node(content, stat) : 0;
 
     private int Find(ReadOnlySpan<byte> path) => Find(path, HashIndex.Hash(_seed, 0, path));
 
@@ -321,8 +318,9 @@ internal sealed class PendingChanges : IHashChains
     private void Free(int index)
     {
         _index.Remove(index);
-        _entries[index].Zxid = 0;
-        SetView(_entries[index], default);
+        var entry = _entries[index];
+        CountOwner(entry.View, -1);
+        (entry.Zxid, entry.View.Exists) = (0, false);
         _free.Push(index);
     }
 
@@ -336,5 +334,17 @@ internal sealed class PendingChanges : IHashChains
         public ZnodeView View;
     }
 
-    private readonly record struct Undo(int Entry, long Zxid, ZnodeView View);
+    /// <summary>An entry before a change. A new entry has the zxid 0, and a view that does not exist.</summary>
+    private struct Undo
+    {
+        public int Entry;
+        public long Zxid;
+        public ZnodeView View;
+
+        public void Set(int index, Entry entry)
+        {
+            (Entry, Zxid) = (index, entry.Zxid);
+            View = entry.View;
+        }
+    }
 }

@@ -179,9 +179,9 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
         {
             var op = (OpCode)MultiHeader.Read(ref reader).Type;
             var part = reader;
-            MultiRequest.Skip(op, ref reader);
+            var effective = MultiRequest.ReadEffectiveOp(op, ref reader);
             _create.IsDeletedLater = jumps?.Contains(done) == true;
-            var error = PreparePart(MultiRequest.EffectiveOp(op, part), ref part);
+            var error = PreparePart(effective, ref part);
             _create.IsDeletedLater = false;
             if (error == ErrorCode.Ok && pending.Size > maxSize)
             {
@@ -266,7 +266,7 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
         if (node.ChildCount > 0)
             return ErrorCode.NotEmpty;
         _txn.WriteRecord(new DeleteTxn(path));
-        pending.Delete(path, _context.Zxid, node, parent);
+        pending.Delete(path, _context.Zxid, ref node, ref parent);
         return ErrorCode.Ok;
     }
 
@@ -291,7 +291,7 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
             return ErrorCode.BadVersion;
         _txn.WriteRecord(new DeleteTxn(path));
         pending.TryGet(ZnodePath.Parent(path), out var parent);
-        pending.Delete(path, _context.Zxid, node, parent);
+        pending.Delete(path, _context.Zxid, ref node, ref parent);
         return ErrorCode.Ok;
     }
 

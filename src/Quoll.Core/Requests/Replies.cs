@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Quoll.Core.Clients;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
@@ -29,7 +30,7 @@ internal sealed class Replies(ClientLane lane)
         ref JuteWriter writer, OpCode[]? hiddenOps, TxnApplier applied, ReadOnlySpan<byte> txn)
     {
         var part = 0;
-        foreach (var result in applied.Results)
+        foreach (ref readonly var result in CollectionsMarshal.AsSpan(applied.Results))
         {
             if (!MultiRequest.EndsPart(hiddenOps, part, result))
                 continue;

@@ -179,7 +179,7 @@ internal sealed class TxnApplier(Database database)
 #else
             txn.Overlaps(path, out offset);
 #endif
-        Results.Add(new TxnResult(type, error, offset, path.Length, _stat));
+        Results.AddInPlace() = new TxnResult(type, error, offset, path.Length, _stat);
         _stat = default;
     }
 
@@ -224,7 +224,7 @@ internal sealed class TxnApplier(Database database)
 
     // Each kind in a method of its own, not inlined: their locals, zeroed on every call, would add up in one large frame.
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private void ApplyCreate(OpCode type, NewZnode created, ReadOnlySpan<byte> txn) =>
+    private void ApplyCreate(OpCode type, in NewZnode created, ReadOnlySpan<byte> txn) =>
         Add(type, Create(created), created.Path.Span, txn);
 
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -248,12 +248,12 @@ internal sealed class TxnApplier(Database database)
         Add(type, SetAcl(set), set.Path.Span, txn);
     }
 
-    private ErrorCode Create(NewZnode created)
+    private ErrorCode Create(in NewZnode created)
     {
         var path = created.Path.Span;
         Invariant.Holds(DataTree.IsPlace(path));
         var parentPath = ZnodePath.Parent(path);
-        var parent = _tree.Find(parentPath);
+        var parent = _tree.LastParent.FindParent(parentPath);
         if (parent == 0)
             return ErrorCode.NoNode;
         var acl = _tree.Acls.Intern(created.Acl);
@@ -289,7 +289,7 @@ internal sealed class TxnApplier(Database database)
     private ErrorCode Delete(ReadOnlySpan<byte> path)
     {
         var parentPath = ZnodePath.Parent(path);
-        var parent = DataTree.IsPlace(path) ? _tree.Find(parentPath) : 0;
+        var parent = DataTree.IsPlace(path) ? _tree.LastParent.FindParent(parentPath) : 0;
         if (parent == 0)
             return ErrorCode.NoNode;
         var stat = _tree.PersistedStatOf(parent);
@@ -315,7 +315,7 @@ internal sealed class TxnApplier(Database database)
     private ErrorCode SetData(SetDataTxn txn)
     {
         var path = txn.Path.Span;
-        var node = _tree.Find(path);
+        var node = _tree.LastParent.Find(path);
         if (node == 0)
             return ErrorCode.NoNode;
         var before = Math.Max(_tree[node].DataLength, 0);

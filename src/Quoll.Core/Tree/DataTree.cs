@@ -33,6 +33,7 @@ internal sealed class DataTree : IHashChains
         Lists = new ChildLists(this, options.ChecksKeptLists);
         Counters = new ZnodeCounters(this);
         Lengths = new NameLengths(this);
+        LastParent = new LastParent(this);
         var root = _nodes.Allocate();
         Invariant.Holds(root == Root);
         _nodes[root].ContentCrc = TreeDigest.Content(default, default);
@@ -53,6 +54,8 @@ internal sealed class DataTree : IHashChains
     public NamespaceTable Namespaces { get; } = new();
 
     public NameLengths Lengths { get; }
+
+    public LastParent LastParent { get; }
 
     /// <summary>The sequence numbers and versions that are near their end.</summary>
     public ZnodeCounters Counters { get; }
@@ -274,6 +277,7 @@ internal sealed class DataTree : IHashChains
         Digest -= DigestOf(node, path);
         Counters.OnChange(node, PersistedStatOf(node), default);
         _index.Remove(node);
+        LastParent.OnRemoved(node);
         ref var up = ref BranchOf(z.Parent);
         if (z.PreviousSibling != 0)
             _nodes[z.PreviousSibling].NextSibling = z.NextSibling;

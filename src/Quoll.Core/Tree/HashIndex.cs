@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Numerics;
 using System.Runtime.CompilerServices;
 
 namespace Quoll.Core.Tree;
@@ -80,35 +81,41 @@ internal sealed class HashIndex(IHashChains entries)
     }
 
     /// <summary>
-    /// Mixes bytes and a number into a hash. The seed keeps clients from choosing names that collide: every step multiplies by it and uses
-    /// the whole product, so that no two names collide for all seeds.
+    /// Mixes bytes and a number into a hash. The seed keeps clients from choosing names that collide: it changes both
+    /// factors of every product, so that no two names collide for all seeds.
     /// </summary>
     public static uint Hash(ulong seed, int number, ReadOnlySpan<byte> bytes)
     {
-        const ulong Prime = 0x9FB21C651E98DF25;
-        var factor = ((seed + Prime) * 0x9E3779B97F4A7C15) | 1;
-        var h = Fold(seed ^ ((ulong)(uint)number * 0x9E3779B97F4A7C15) ^ ((ulong)bytes.Length << 40), factor);
-        for (var rest = bytes; rest.Length > 8; rest = rest[8..])
-            h = Fold(h ^ BinaryPrimitives.ReadUInt64LittleEndian(rest), factor);
-        h = Fold(Fold(h ^ Tail(bytes), factor) ^ Prime, factor);
-        return (uint)(h ^ (h >> 32));
+        const ulong Golden = 0x9E3779B97F4A7C15;
+        var key = ((seed + 0x9FB21C651E98DF25) * Golden) | 1;
+        var h = (seed ^ Golden) + ((((ulong)bytes.Length << 32) | (uint)number) * key);
+        for (var rest = bytes; rest.Length > 16; rest = rest[16..])
+            h = Fold(h ^ Word(rest), key ^ Word(rest[8..]));
+
+        // The last 16 bytes, or all. Reads that overlap need no loop, and the hash has the length already.
+        var (left, right) = bytes.Length switch
+        {
+            >= 8 => (Word(bytes[Math.Max(bytes.Length - 16, 0)..]), Word(bytes[^8..])),
+            >= 4 => (HalfWord(bytes), HalfWord(bytes[^4..])),
+            > 0 => ((ulong)((bytes[0] << 8) | bytes[bytes.Length / 2]), bytes[^1]),
+            _ => (0UL, 0UL),
+        };
+        h = Fold(h ^ left, key ^ right);
+        return (uint)(((h ^ (h >> 32)) * Golden) >> 32);
     }
 
-    // The last eight bytes, or all. Reads that overlap need no loop, and the hash has the length already.
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static ulong Tail(ReadOnlySpan<byte> bytes) => bytes.Length switch
-    {
-        >= 8 => BinaryPrimitives.ReadUInt64LittleEndian(bytes[^8..]),
-        >= 4 => ((ulong)BinaryPrimitives.ReadUInt32LittleEndian(bytes) << 32)
-            | BinaryPrimitives.ReadUInt32LittleEndian(bytes[^4..]),
-        > 0 => (ulong)((bytes[0] << 16) | (bytes[bytes.Length / 2] << 8) | bytes[^1]),
-        _ => 0,
-    };
+    private static ulong Word(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadUInt64LittleEndian(bytes);
 
+    private static ulong HalfWord(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadUInt32LittleEndian(bytes);
+
+    // Both halves of the 128-bit product, without the carries. Math.BigMul is a call on processors without BMI2, and
+    // the native program is compiled for those.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong Fold(ulong left, ulong right)
     {
-        var high = Math.BigMul(left, right, out var low);
-        return high ^ low;
+        ulong leftLow = (uint)left, leftHigh = left >> 32, rightLow = (uint)right, rightHigh = right >> 32;
+        var middle = (leftLow * rightHigh) ^ (leftHigh * rightLow);
+        return (leftLow * rightLow) ^ (leftHigh * rightHigh) ^ BitOperations.RotateLeft(middle, 32);
     }
 
     private int BucketOf(uint hash)
