@@ -198,7 +198,7 @@ events_part() {
   start_floor floor -T "$work/server.pem"
   secure_port[floor]=${port[floor]} tls=1
   measure load_follower events-tls-{100,10000}
-  publish_output - events_table
+  publish_output events events_table
 }
 
 build_all
