@@ -11,8 +11,9 @@ namespace Quoll.Server.Peers;
 /// </summary>
 internal sealed class PolledLinkReader(PolledSocket socket, PeerLink link, PeerLoop loop) : ILinkReader
 {
-    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly byte[] _buffer = new byte[SocketConnection.PeerBuffer];
+    // The link continues inline, so that the peer learns of the end even while the thread pool is blocked.
+    private readonly TaskCompletionSource _ended = new();
+    private byte[]? _buffer;
     private volatile Reading _reading = Reading.Taken;
 
     private enum Reading
@@ -30,7 +31,8 @@ internal sealed class PolledLinkReader(PolledSocket socket, PeerLink link, PeerL
     {
         socket.OnEvent = Read;
 
-        // The login may have read ahead. The loop resumes this reader when it has taken those bytes, even if none.
+        // The login may have read ahead; it must not mark those bytes as examined, or TryRead would miss them. The loop
+        // resumes this reader when it has taken them, even if there are none.
         link.Offer(socket.Transport.Input.TryRead(out var ahead) ? ahead.Buffer : ReadOnlySequence<byte>.Empty);
         loop.Run();
         return _ended.Task;
@@ -50,14 +52,14 @@ internal sealed class PolledLinkReader(PolledSocket socket, PeerLink link, PeerL
             _ended.TrySetResult();
     }
 
-    // Both callers, the poller and the loop, run the peer afterwards. The peer must not receive in its own step,
-    // because its leases need a time from after the arrival.
+    // Both callers, the poller and the loop, run the peer afterwards. The bytes always wait for a new step, because
+    // leases need a time from after their arrival.
     private void Read()
     {
         if (!socket.HasReported
             || Interlocked.CompareExchange(ref _reading, Reading.Taken, Reading.Polling) != Reading.Polling)
             return;
-        var count = socket.ReceiveReported(_buffer);
+        var count = socket.ReceiveReported(_buffer ??= new byte[SocketConnection.PeerBuffer]);
         if (count > 0)
         {
             link.Offer(new ReadOnlySequence<byte>(_buffer, 0, count));

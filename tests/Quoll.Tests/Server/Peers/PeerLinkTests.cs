@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
+using Quoll.Server.Epoll;
 using Quoll.Server.Peers;
 using Quoll.Tests.Server.Clients;
 
@@ -135,5 +136,26 @@ public sealed class PeerLinkTests
 
         await run.WaitAsync(Timeout, TestContext.Current.CancellationToken);
         Assert.Empty(host.Failures);
+    }
+
+    [Fact]
+    public async Task The_end_of_reading_is_passed_on_without_the_thread_pool()
+    {
+        using var host = new LoopHost();
+        var (here, there) = await host.DialAsync(polls: true);
+        using var quiet = there;
+        await using var dialed = here;
+        Assert.SkipUnless(dialed is PolledSocket, "this system lacks epoll");
+        host.Loop.Silence();
+        var reader = new PolledLinkReader((PolledSocket)dialed, new PeerLink(host.Loop, host.Links), host.Loop);
+        var continued = reader.RunAsync().ContinueWith(
+            _ => Environment.CurrentManagedThreadId, CancellationToken.None,
+            TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        reader.Resume();
+
+        reader.Stop();
+
+        Assert.True(continued.IsCompleted);
+        Assert.Equal(Environment.CurrentManagedThreadId, await continued);
     }
 }
