@@ -83,7 +83,9 @@ test_delivery_interop() {
   local named=("${server_classes[@]}" "${compatibility_classes[@]}") package_classes='Quoll.Interop.Docs.*'
   install_from_conda minio minio-server
   install_from_conda helm kubernetes-helm
-  run_interop delivery-interop 0 --filter-not-class "${named[@]}" "$package_classes"
+
+  # These tests start many .NET programs. More of them at once would not end sooner, and would expire sessions.
+  run_interop delivery-interop 0 --filter-not-class "${named[@]}" "$package_classes" --max-threads 5
 
   # The tests that must run alone leave the processors mostly idle. The package tests use them meanwhile.
   run_interop delivery-package 5 --filter-class "$package_classes" --filter-not-class "${named[@]}" &
