@@ -304,6 +304,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
     }
 
     /// <summary>Reads several znodes in one request. Requires ZooKeeper 3.6 or later.</summary>
+    /// <remarks>Apache 3.9.7 refuses more than 1,000 reads, unless you raise its <c>multiRead.maxOps</c>.</remarks>
     public ValueTask<ReadResult[]> ReadManyAsync(ReadBatch batch, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(batch);

@@ -12,6 +12,7 @@ internal static class OtherKeys
     private const string Nio = "org.apache.zookeeper.server.NIOServerCnxnFactory";
     private const string AlwaysReloaded = "changed certificates are always reloaded";
     private const string TunesUnsupported = "it only tunes a feature that Quoll does not support";
+    private const string ReplyIsLimited = "Quoll refuses a multiRead only if its reply does not fit into memory";
     private const string LeftToKerberos =
         "Quoll leaves this to the system's Kerberos library, which is configured in krb5.conf";
 
@@ -81,6 +82,8 @@ internal static class OtherKeys
             "to limit how long a request may wait, set throttled_op_wait_time", "false"),
         Warn("largeRequestThreshold", "Quoll delays large requests instead of rejecting them", "-1"),
         Warn("largeRequestMaxBytes", "Quoll delays a large request until there is memory for it"),
+        Warn("multiRead.maxOps", ReplyIsLimited),
+        Warn("multiRead.maxResponseBytes", ReplyIsLimited),
         Warn("messageTracker.Enabled", "Quoll keeps no history of recent messages between servers", "false"),
         Warn("audit.impl.class", "Quoll cannot load a Java class; the audit log is a file (audit.file)",
             "org.apache.zookeeper.audit.Slf4jAuditLogger", "org.apache.zookeeper.audit.Log4jAuditLogger"),
