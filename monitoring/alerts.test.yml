@@ -59,3 +59,15 @@ tests:
           - { labels: '{alertname="CertificateEnds"}', value: 1 }
           - { labels: '{alertname="ConnectedCertificateEnds"}', value: 1 }
           - { labels: '{alertname="BackupIsOld"}', value: 1 }
+  # A pod without an address is no target, so its series ends.
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="quoll"}', values: 1x10 stale }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - { labels: '{alertname="NoServerFound"}', value: 1 }

@@ -8,6 +8,11 @@ groups:
         for: 1m
         annotations:
           summary: "{{ $labels.instance }} does not answer."
+      - alert: NoServerFound
+        expr: absent(up{job="quoll"})
+        for: 5m
+        annotations:
+          summary: "Prometheus knows no server in the job quoll. In Kubernetes, all pods may be pending."
       - alert: NoLeader
         expr: quoll_info{state=~"looking|read-only"} == 1
         for: 1m

@@ -104,10 +104,12 @@ public sealed partial class PrometheusTests : IDisposable
     // With "bool", a comparison has a result whenever both sides exist and their labels match.
     private async Task UntilAllHaveValuesAsync(string[] except)
     {
-        var alerts = Alerts().ExceptBy(except, alert => alert.Key)
+        var alerts = Alerts().ExceptBy([.. except, "NoServerFound"], alert => alert.Key)
             .Select(alert => Comparison().Replace(alert.Value, "$0bool ", count: 1));
-        foreach (var query in QueriesOf(Repository("dashboard.json")).Concat(alerts))
+        foreach (var query in QueriesOf(Repository("dashboard.json"), "quoll").Concat(alerts))
             await UntilAsync(query, results => results > 0);
+        foreach (var query in QueriesOf(Repository("dashboard.json"), "another"))
+            await UntilAsync(query, results => results == 0);
     }
 
     private Task UntilFiringAsync(string names, int count) =>
@@ -149,14 +151,14 @@ public sealed partial class PrometheusTests : IDisposable
         }
     }, () => query);
 
-    private static IEnumerable<string> QueriesOf(string dashboard)
+    private static IEnumerable<string> QueriesOf(string dashboard, string job)
     {
         using var json = JsonDocument.Parse(dashboard);
         return
         [
             .. from panel in json.RootElement.GetProperty("panels").EnumerateArray()
                from target in panel.GetProperty("targets").EnumerateArray()
-               select target.GetProperty("expr").GetString(),
+               select target.GetProperty("expr").GetString()!.Replace("$job", job, StringComparison.Ordinal),
         ];
     }
 
