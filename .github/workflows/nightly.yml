@@ -6,8 +6,10 @@ on:
   workflow_dispatch:
     inputs:
       minutes:
-        description: The budget of time, at most 240 minutes
-        default: '90'
+        description: The budget of time in minutes. With more than 90, the job would reach its limit of six hours.
+        type: choice
+        options: ['15', '30', '60', '90']
+        default: '60'
 
 permissions:
   contents: read
@@ -33,16 +35,16 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 22
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: ./test.sh nightly --minutes "$MINUTES"
         env:
-          MINUTES: ${{ inputs.minutes || '90' }}
+          MINUTES: ${{ inputs.minutes || '60' }}
       # The fuzzers save their findings in tests/corpus.
       - if: ${{ !cancelled() }}
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: nightly
           path: |

@@ -30,12 +30,12 @@ jobs:
         with:
           global-json-file: global.json
       # The script installs Helm and Kubernetes with micromamba, whose archive needs bzip2.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: ./release.sh "$GITHUB_REF_NAME"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: quoll-${{ github.ref_name }}
           path: artifacts/release

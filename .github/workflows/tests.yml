@@ -50,7 +50,7 @@ jobs:
         with:
           node-version: 22
       # The tests install MinIO, Helm and ruff with micromamba, whose archive needs bzip2.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
