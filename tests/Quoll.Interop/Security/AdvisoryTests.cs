@@ -42,6 +42,86 @@ public sealed class AdvisoryTests : IDisposable
     }
 
     [Fact]
+    public async Task CVE_2026_115448_a_server_starts_from_the_snapshot_of_a_very_deep_tree()
+    {
+        // The first snapshot begins after at least half of snapCount transactions, and so has all levels.
+        const int Depth = 6_000;
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, $"snapCount={2 * Depth + 100}");
+        var paths = Enumerable.Range(1, Depth).Select(depth => string.Concat(Enumerable.Repeat("/d", depth))).ToList();
+        using (var writer = await RawSession.OpenAsync(server.EndPoint))
+        {
+            var creates = paths.Select(path => Ask.Create(path, "deep"));
+            foreach (var asks in creates.Concat(Enumerable.Repeat(Ask.SetData("/", "x"), Depth + 200)).Chunk(20))
+                await writer.AskEachAsync(asks);
+        }
+
+        await server.UntilAsync(
+            "it has written a snapshot", () => Directory.GetFiles(server.VersionDirectory, "snapshot.*").Length > 1);
+        await server.StopAsync();
+        await server.StartAsync();
+
+        using var reader = await RawSession.OpenAsync(server.EndPoint);
+        Assert.Equal("deep", (await reader.GetAsync(paths[^1]))?.Data);
+    }
+
+    [Fact]
+    public async Task CVE_2026_100300_no_znode_below_the_quotas_prevents_changes_or_a_start()
+    {
+        string[] parents = ["", "/q", "/q/zookeeper_limits", "/q/zookeeper_stats", "/missing", "/zookeeper"];
+        string?[] values = [null, "", "nonsense", "count=", "count=99999999999999999999999,bytes=x", "=;=;,=,"];
+        string[] names = ["/zookeeper_limits", "/zookeeper_stats"];
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, "enforceQuota=true");
+        using (var writer = await RawSession.OpenAsync(server.EndPoint))
+        {
+            await writer.CreateAsync("/q", "");
+            foreach (var (parent, last) in parents.Select(each => "/zookeeper/quota" + each).Zip(values))
+            {
+                await writer.AskEachAsync([Ask.Create(parent), .. names.Select(name => Ask.Create(parent + name))]);
+                var replies = await writer.AskEachAsync(
+                    from value in values.Append(last)
+                    from ask in names.Select(name => Ask.SetData(parent + name, value)).Append(Ask.SetData("/q", "x"))
+                    select ask);
+                Assert.All(replies, reply => Assert.Equal(ErrorCode.Ok, reply.Error));
+            }
+        }
+
+        await server.StopAsync();
+        await server.StartAsync();
+
+        using var session = await RawSession.OpenAsync(server.EndPoint);
+        Assert.Equal(ErrorCode.Ok, (await session.CreateAsync("/q/child", "x")).Error);
+    }
+
+    [Fact]
+    public async Task CVE_2026_84501_a_login_cannot_forge_a_line_of_the_log()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        using var client = await RawClient.OpenAsync(server.Port);
+
+        await client.SendAsync(Ask.AddAuth("ensemble\nforged", "other\nforged"));
+
+        await server.UntilSaidAsync("failed to log in by ensemble?forged");
+        Assert.DoesNotContain("\nforged", server.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task CVE_2026_59969_servers_check_each_others_host_names_also_in_FIPS_mode()
+    {
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(2,
+        [
+            "sslQuorum=true", $"ssl.quorum.keyStore.location={_authority.Issue("CN=zk", ["127.0.0.1"])}",
+            $"ssl.quorum.trustStore.location={_authority.Trust}", "fips-mode=true",
+        ]));
+        var second = ensemble.Servers[1];
+        await second.StopAsync();
+
+        ensemble.Configure(second, $"ssl.quorum.keyStore.location={_authority.Issue("CN=zk", ["elsewhere"])}");
+        second.Begin();
+
+        await ensemble.Servers[0].UntilSaidAsync("has the host name 127.0.0.1, but its certificate names elsewhere");
+    }
+
+    [Fact]
     public async Task CVE_2026_24308_no_password_of_a_configuration_is_logged_or_printed()
     {
         var store = _files.File("store.p12");

@@ -17,9 +17,7 @@ public sealed class KerberosTests(TestRealm realm) : IClassFixture<TestRealm>
     [Theory, EachServer]
     public async Task All_clients_log_in_and_share_ACLs(ServerKind kind)
     {
-        Prerequisites.Require(Array.ConvertAll(["kazoo", "puresasl"], Prerequisites.PythonPackage));
-        var modules = Directory.EnumerateFiles(Prerequisites.PythonPackage("."), "kerberos.*");
-        Assert.SkipUnless(modules.Any(), "this machine lacks Python's module kerberos");
+        RequireKazoo();
         await using var server = await StartAsync(kind, "");
         using var kazoo = Start(
             "/usr/bin/python3", "-B", "-u", ClientProgram.Source("python", "kazoo_kerberos.py"), Address(server), Alice);
@@ -34,6 +32,18 @@ public sealed class KerberosTests(TestRealm realm) : IClassFixture<TestRealm>
         var settings = realm.Write("client.cfg", "java.security.auth.login.config=" + login);
         Assert.Contains("sasl: " + Alice, await QuollAsync(server, "whoami", "--client-configuration", settings));
         Assert.Contains("Insufficient permission", (await QuollAsync(server, "get", "/of-alice"))[0], StringComparison.Ordinal);
+    }
+
+    [Fact, Trait("server", "Quoll")]
+    public async Task CVE_2026_100252_a_client_without_a_rule_for_its_name_cannot_choose_its_identity()
+    {
+        RequireKazoo();
+        await using var server = await StartAsync(ServerKind.Quoll, "", "security.auth_to_local=RULE:[2:$1](nobody)");
+
+        var script = ClientProgram.Source("python", "kazoo_other_identity.py");
+        using var kazoo = Start("/usr/bin/python3", "-B", "-u", script, Address(server), "super");
+
+        Assert.Equal([Alice], await kazoo.FinishAsync());
     }
 
     [Fact, Trait("server", "Quoll")]
@@ -164,6 +174,13 @@ public sealed class KerberosTests(TestRealm realm) : IClassFixture<TestRealm>
         File.Move(realm.Write("repaired.conf", working), file, overwrite: true);
 
         Assert.Contains("sasl: " + Alice, await client.FinishAsync());
+    }
+
+    private static void RequireKazoo()
+    {
+        Prerequisites.Require(Array.ConvertAll(["kazoo", "puresasl"], Prerequisites.PythonPackage));
+        var modules = Directory.EnumerateFiles(Prerequisites.PythonPackage("."), "kerberos.*");
+        Assert.SkipUnless(modules.Any(), "this machine lacks Python's module kerberos");
     }
 
     private Task<ServerProcess> StartUnderAsync(Action<Dictionary<string, string>> change)

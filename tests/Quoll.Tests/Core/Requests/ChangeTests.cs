@@ -79,6 +79,25 @@ public sealed class ChangeTests
     }
 
     [Fact]
+    public void CVE_2026_100235_a_change_is_checked_against_an_ACL_that_is_not_committed_yet()
+    {
+        _client.Do(Ask.Create("/a"));
+        _client.Do(Ask.Create("/a/child"));
+        var other = _driver.Connect();
+        Ask[] changes =
+        [
+            Ask.SetData("/a", "x"), Ask.Create("/a/new"), Ask.Delete("/a/child"), Ask.SetAcl("/a", -1, AclLine.Open),
+        ];
+
+        _client.Send(Ask.SetAcl("/a", -1, ReadOnly));
+        Array.ForEach(changes, change => other.Send(change));
+        Assert.Equal(1 + changes.Length, _driver.Unsynced);
+        _driver.SyncAll();
+
+        Assert.Equal(changes.Select(_ => ErrorCode.NoAuth), other.Replies.Select(reply => reply.Error));
+    }
+
+    [Fact]
     public void Each_change_updates_only_its_part_of_the_stats()
     {
         var made = _client.Do(Ask.Create("/p", "data"));

@@ -45,6 +45,23 @@ public sealed class AuditFormatTests
     }
 
     [Fact]
+    public void CVE_2026_84439_neither_a_user_nor_an_ACL_can_forge_a_field()
+    {
+        var forged = new AuditRecord(OpCode.SetAcl, 1)
+        {
+            Address = "::1",
+            Identities = [new ProvedIdentity("digest", "eve\tforged=user:hash")],
+            Path = "/a"u8.ToArray(),
+            Acl = new Bytes().Acl(new AclLine(31, "digest", "bob\tforged=acl:hash")).ToArray()[4..],
+        };
+
+        var line = TextOf(forged);
+
+        Assert.Contains("\tuser=eve\\tforged=user\t", line, StringComparison.Ordinal);
+        Assert.Contains("\tacl=digest:bob\\tforged=acl:x:cdrwa\t", line, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void An_acl_has_neither_passwords_nor_their_hashes()
     {
         var acl = new Bytes().Acl(
