@@ -84,7 +84,7 @@ test_delivery_interop() {
   install_from_conda minio minio-server
   install_from_conda helm kubernetes-helm
 
-  # These tests start many .NET programs. More of them at once would not end sooner, and would expire sessions.
+  # These tests start many .NET programs. More of them at once save little time, and can expire sessions.
   run_interop delivery-interop 0 --filter-not-class "${named[@]}" "$package_classes" --max-threads 5
 
   # The tests that must run alone leave the processors mostly idle. The package tests use them meanwhile.
