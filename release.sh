@@ -9,7 +9,7 @@ Usage:
   ./release.sh [TAG]       builds and tries all files of a release, in artifacts/release/VERSION; publishes nothing
   ./release.sh --version   prints the version of this commit; its tag is vVERSION
 
-A release needs Debian 12, root rights, the .NET SDK, and micromamba. It installs missing Debian packages.
+A release needs Debian 12 on x64, root rights, the .NET SDK, and micromamba. It installs missing Debian packages.
 END
 }
 
@@ -39,11 +39,13 @@ done
 release=$PWD/artifacts/release/$version
 [ ! -e "$release" ] || refuse "$release exists already: remove it to build it again"
 [ "$(id -u)" -eq 0 ] || refuse "the trials install packages in namespaces, which needs root rights"
-command -v micromamba > /dev/null || refuse "install micromamba, which fetches Helm and Kubernetes for the trials"
+command -v micromamba > /dev/null || refuse "install micromamba, which fetches glibc 2.28, Helm and Kubernetes"
+[ "$(uname -m)" = x86_64 ] || refuse "a release is built on x64, also its files for arm64"
 
 . tests/tiers/common.sh
 . tests/tiers/packages.sh
-install "${compilers[@]}" adduser curl iproute2 procps python3 systemd systemd-container
+install "${compilers[@]}" clang lld libgcc-12-dev-arm64-cross binutils jq python3 qemu-user
+install adduser apache2-utils curl docker-registry iproute2 openssl procps skopeo systemd systemd-container unzip
 install_from_conda helm kubernetes-helm
 [ ! -s "$logs/left-out" ] || refuse "cannot continue without $(cat "$logs/left-out")"
 

@@ -8,7 +8,7 @@ usage() {
 Usage:
   ./test.sh           the tier server: the unit tests, the simulator, and real servers with failovers and crashes
   ./test.sh quick     the unit tests; needs only the .NET SDK
-  ./test.sh lint      the format of C# files, and the linters of shell and Python scripts
+  ./test.sh lint      the format of C# files, and the linters of scripts and workflows
   ./test.sh full      the tiers lint, server, compatibility and delivery, which CI runs for each change
   ./test.sh [--no-build] TIER...
                       some of those four; with --no-build, they test what the previous run has built
@@ -21,8 +21,8 @@ Usage:
                       random faults on real servers, for 10 minutes each among Quoll's, among embedded ones, beside the
                       last release, and beside Apache 3.9.4; needs root rights and micromamba
   ./test.sh platforms [image] [package] [kubernetes] [guest]
-                      the image in Podman, the package under systemd, the chart on Kubernetes' control plane, and the
-                      image in Docker under qemu; needs Debian 12, root rights and micromamba
+                      the image in Podman, the package and the archive under systemd, the chart on Kubernetes' control
+                      plane, and the image in Docker under qemu; needs Debian 12, root rights and micromamba
   ./test.sh bench [STEP...]
                       the work for a request against the last release's, and a brief run of each benchmark
   ./test.sh nightly [--minutes N] [--seed N]

@@ -1,4 +1,4 @@
-# Builds and tries the release of a tag, and keeps its files with the run. It publishes nothing (RELEASING.md).
+# Builds and tries the release of a tag, and attaches its files to a draft release. publish.yml publishes that.
 name: release
 
 on:
@@ -11,7 +11,7 @@ permissions:
 jobs:
   release:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 180
     # The image consists of Debian's packages. The trials mount file systems and create network namespaces.
     container:
       image: debian:12
@@ -29,14 +29,44 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      # The script installs Helm and Kubernetes with micromamba, whose archive needs bzip2.
+      # The script fetches glibc 2.28, Helm and Kubernetes with micromamba, whose archive needs bzip2.
       - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: ./release.sh "$GITHUB_REF_NAME"
+        env:
+          DEBFULLNAME: ${{ vars.DEBFULLNAME }}
+          DEBEMAIL: ${{ vars.DEBEMAIL }}
+          IMAGE_REPOSITORY: ${{ vars.IMAGE_REPOSITORY }}
       - uses: actions/upload-artifact@v6
         with:
           name: quoll-${{ github.ref_name }}
           path: artifacts/release
           if-no-files-found: error
+
+  # The build runs the code of many packages, so only this job may write to the repository.
+  draft:
+    needs: release
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v7
+        with:
+          name: quoll-${{ github.ref_name }}
+      - name: Attach the files to a draft release
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        run: |
+          tag=$GITHUB_REF_NAME
+          if ! is_draft=$(gh release view "$tag" --json isDraft --jq .isDraft); then
+            gh release create "$tag" --draft --verify-tag --title "Quoll ${tag#v}" \
+              --notes "See the [changelog]($GITHUB_SERVER_URL/$GH_REPO/blob/$tag/CHANGELOG.md)."
+          elif [ "$is_draft" != true ]; then
+            echo "::error::$tag is already published, so its files were not replaced."
+            exit 1
+          fi
+          gh release upload "$tag" --clobber "${tag#v}"/*

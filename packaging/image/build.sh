@@ -6,10 +6,8 @@ set -euo pipefail
 # The server does not run as root, and must be able to enter the directories of the image.
 umask 022
 here=$(dirname "$(readlink -f "$0")")
-source=$(readlink -f "$here/../..")
-target=${1:-$source/artifacts/package}
-program=${2:-$source/artifacts/publish/Quoll.Cli/release/quoll}
-kept=$source/artifacts/image
+. "$here/../program.sh"
+kept=$source/artifacts/image/$architecture
 level=${COMPRESSION:-6}
 
 # What quoll needs, and what charts call in their probes and scripts.
@@ -19,14 +17,6 @@ packages=(
   libc-bin wget
 )
 
-if [ "$(stat --dereference --format=%s "$program")" -lt 5000000 ]; then
-  echo "$program is not the native program. With gcc installed, make it: dotnet publish -c Release src/Quoll.Cli" >&2
-  exit 1
-fi
-
-version=$("$program" --version | cut --delimiter=+ --fields=1)
-architecture=$(dpkg --print-architecture)
-SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(stat --dereference --format=%Y "$program")}
 work=$(mktemp --directory)
 trap 'rm -rf "$work"' EXIT
 mkdir -p "$target" "$kept/archives/partial" "$work"/{layer,oci/blobs/sha256}
@@ -40,12 +30,20 @@ pack() {
   tar --create --directory="$1" --sort=name --numeric-owner --owner=0 --group=0 --mtime="@$SOURCE_DATE_EPOCH" .
 }
 
+apt=(apt-get --option Dir::State::status="$work/status" --option Dir::Cache="$kept" --option Debug::NoLocking=1
+  --option APT::Install-Recommends=false --option APT::Sandbox::User=root)
+: > "$work/status"
+
+# Another processor gets its own lists of packages, so that the machine needs no further architecture.
+if [ "$architecture" != "$(dpkg --print-architecture)" ]; then
+  apt+=(--option APT::Architecture="$architecture" --option APT::Architectures="$architecture"
+    --option Dir::State::Lists="$kept/lists")
+  mkdir -p "$kept/lists/partial"
+  "${apt[@]}" --quiet --quiet update >&2
+fi
+
 # Download the packages with all that they depend on, as if nothing were installed.
-download() {
-  : > "$work/status"
-  apt-get --option Dir::State::status="$work/status" --option Dir::Cache="$kept" --option Debug::NoLocking=1 \
-    --option APT::Install-Recommends=false --option APT::Sandbox::User=root "$@" install "${packages[@]}"
-}
+download() { "${apt[@]}" "$@" install "${packages[@]}"; }
 
 # Unpack the packages without running their scripts, most of which prepare a machine that boots.
 make_base() {
@@ -91,7 +89,8 @@ fi
 # The folders of the official image, where charts mount volumes and look for scripts.
 root=$work/layer
 install -D --mode=755 "$program" "$root/usr/bin/quoll"
-install -D --mode=644 --target-directory="$root/usr/share/doc/quoll" "$source"/{LICENSE,packaging/deb/copyright}
+install -D --mode=644 --target-directory="$root/usr/share/doc/quoll" "$source/LICENSE"
+put_notices "$root/usr/share/doc/quoll"
 install -D --mode=755 --target-directory="$root/zookeeper/bin" "$source"/packaging/bin/zk*.sh
 install --mode=755 "$here/docker-entrypoint.sh" "$root/docker-entrypoint.sh"
 install -D --mode=644 --target-directory="$root/usr/share/quoll" "$here/read-only-conf.sh"

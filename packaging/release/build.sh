@@ -12,18 +12,22 @@ options=(--configuration Release --verbosity quiet -maxcpucount:1)
 trap wait EXIT
 dotnet pack "${options[@]}" --output "$release" &
 packing=$!
-dotnet publish src/Quoll.Cli "${options[@]}" -p:PublishReadyToRun=false
+declare -A programs
+for architecture in amd64 arm64; do
+  programs[$architecture]=$(packaging/portable/build.sh $architecture)
+  packaging/deb/build.sh "$release" "${programs[$architecture]}"
+  packaging/image/build.sh "$release" "${programs[$architecture]}"
+done
 dotnet pack src/Quoll.Cli "${options[@]}" -p:AsTool=true --output "$release"
-packaging/deb/build.sh "$release"
-packaging/image/build.sh "$release"
-cp packaging/image/compose.yaml "$release"
-packaging/helm/build.sh "$release"
+packaging/image/combine.sh "$release" "$version"
+packaging/helm/build.sh "$release" "${programs[amd64]}"
+cp packaging/image/compose.yaml "${programs[amd64]%/*}/NOTICES.txt" "$release"
 wait "$packing"
 
 packaging/release/dependencies.py "$release"
-tar --create --gzip --file="$release/quoll-$version-linux-$(dpkg --print-architecture).tar.gz" \
-  --numeric-owner --owner=0 --group=0 --mtime="@$SOURCE_DATE_EPOCH" LICENSE \
-  --directory=artifacts/publish/Quoll.Cli/release quoll --directory="$release" DEPENDENCIES.md NOTICES.txt
+for program in "${programs[@]}"; do
+  packaging/archive/build.sh "$release" "$program" "$release/DEPENDENCIES.md"
+done
 cd "$release"
 sums=$(sha256sum -- *)
 echo "$sums" > SHA256SUMS

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Usage: dependencies.py DIRECTORY. Writes DEPENDENCIES.md and NOTICES.txt for the release that this clone has built.
+"""Usage: dependencies.py DIRECTORY. Writes DEPENDENCIES.md for the release that this clone has built.
 
 A dependency whose metadata has no licence is an error."""
 import json
@@ -13,7 +13,7 @@ from typing import Any
 from xml.etree import ElementTree
 
 SOURCE = Path(__file__).resolve().parents[2]
-NATIVE = SOURCE / "artifacts/native/obj/Quoll.Cli"
+NATIVE = SOURCE / "artifacts/portable/amd64/build/obj/Quoll.Cli"
 Row = tuple[str, str, str | None]  # name, version, licence
 
 
@@ -34,7 +34,7 @@ def nuget_row(folder: Path) -> Row:
 
 def linked_packages(cache: Path) -> list[Path]:
     """The folders of the packages whose assemblies the native compiler has read."""
-    arguments = (NATIVE / "release/native/quoll.ilc.rsp").read_text()
+    arguments = (NATIVE / "release_linux-x64/native/quoll.ilc.rsp").read_text()
     return sorted({cache / name for name in re.findall(rf"-r:{re.escape(str(cache))}/+([^/]+/[^/]+)/", arguments)})
 
 
@@ -77,7 +77,7 @@ def console_rows() -> Iterator[Row]:
 
 
 def image_rows(release: Path) -> Iterator[Row]:
-    [archive] = release.glob("*.oci.tar")
+    [archive] = release.glob("*-amd64.oci.tar")
     with tarfile.open(archive) as image:
         layer = json.load(image.extractfile("./manifest.json"))[0]["Layers"][0]
         with tarfile.open(fileobj=image.extractfile(f"./{layer}")) as base:
@@ -112,8 +112,9 @@ def main(release: Path) -> None:
     cache = Path(read_json(NATIVE / "project.assets.json")["project"]["restore"]["packagesPath"])
     linked = linked_packages(cache)
     tables = [
-        table("The native program", "These are linked in, also in the Debian package and the image. NOTICES.txt has "
-              "the notices that they bring.", map(nuget_row, linked)),
+        table("The native program", "These are linked in, also in the Debian package and the image. The program for "
+              "arm64 has their variants for that processor. NOTICES.txt has the notices that they bring.",
+              map(nuget_row, linked)),
         table("The .NET tool", "It contains these, and runs on the machine's .NET.", tool_rows(cache, release)),
         table("The console", "The program and the tool contain these npm packages.", console_rows()),
         table("The libraries", "They contain none of these. NuGet fetches those that a library needs; most belong to "
@@ -122,10 +123,6 @@ def main(release: Path) -> None:
               "the texts are in /usr/share/doc.", image_rows(release)),
     ]
     (release / "DEPENDENCIES.md").write_text("# Dependencies and their licences\n" + "".join(tables), "utf-8")
-    notices = [file for folder in linked for file in folder.iterdir() if re.search("(?i)license|notice", file.name)]
-    own = (SOURCE / "packaging/deb/copyright").read_bytes()
-    (release / "NOTICES.txt").write_bytes(own + b"\n" + b"\n".join(
-        f"==== {file.relative_to(cache)}\n\n".encode() + file.read_bytes() for file in sorted(notices)))
 
 
 if len(sys.argv) != 2:

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Try the programs and libraries of a release, outside the checkout: try.sh DIRECTORY VERSION. The tests are those of
-# the last commit. "./test.sh platforms" has the longer trials of the Debian package, the image and the chart.
+# the last commit. "./test.sh platforms" has the longer trials of the archive, the package, the image and the chart.
 set -euo pipefail
 release=$(realpath "$1") version=$2
 cd "$(dirname "$0")/../.."
@@ -28,10 +28,21 @@ use_own_cache() {
 }
 
 try_programs() {
-  tar --extract --file="$release/quoll-$version-linux-$(dpkg --print-architecture).tar.gz" --directory="$logs" quoll
+  tar --extract --file="$release/quoll-$version-linux-amd64.tar.gz" --directory="$logs" quoll
   tests/systems/serves.sh "$logs/quoll" "$version"
   dotnet tool install Quoll.Tool --version "$version" --tool-path "$logs/tool" --source "$release" > /dev/null
   tests/systems/serves.sh "$logs/tool/quoll" "$version"
+  tests/release/files.sh "$release" "$version"
+  tests/release/publish.sh "$release" "$version"
+}
+
+# Usage: try_with_old_libraries ARCHITECTURE CONDA_PLATFORM OPENSSL_VERSION
+try_with_old_libraries() {
+  local folder=$PWD/artifacts/systems/portable-$1
+  micromamba create --yes --quiet --prefix "$folder/openssl" --override-channels --channel conda-forge \
+    --platform "$2" --no-deps "openssl=$3"
+  tar --extract --file="$release/quoll-$version-linux-$1.tar.gz" --directory="$folder" quoll
+  tests/systems/run.sh "portable-$1"
 }
 
 # The tests and samples get the release's packages in place of the libraries' sources, and the release's program.
@@ -44,6 +55,7 @@ build_tests() {
   done
   dotnet build tests/Quoll.Interop --configuration Release --verbosity quiet -p:Native=false \
     -p:PublishReadyToRun=false -p:RestoreAdditionalProjectSources="$release"
+  dotnet build samples/HoldALock --configuration Release --verbosity quiet -p:RestoreAdditionalProjectSources="$release"
   cp "$logs/quoll" artifacts/publish/Quoll.Cli/release
   for library in "${libraries[@]}"; do
     cmp "$release/$library.$version.nupkg" "$NUGET_PACKAGES/${library,,}/$version/${library,,}.$version.nupkg" ||
@@ -70,4 +82,6 @@ mapfile -t libraries < <(grep --files-with-matches 'Package.props" />' src/*/*.c
 use_own_cache
 try_programs
 build_tests
+try_with_old_libraries amd64 linux-64 1.1.1
+try_with_old_libraries arm64 linux-aarch64 3
 run_tests

@@ -1,11 +1,14 @@
 #!/usr/bin/env bash
 # Usage: tests/systems/run.sh SYSTEM [TEST...]
 # Runs the tests of one system in its emulator, on the programs that "./test.sh systems" has built.
+# packaging/release/try.sh prepares the two systems "portable".
 set -u
 cd "$(dirname "$0")/../.." || exit
 . tests/systems/steps.sh
 . tests/systems/tests.sh
+. tests/systems/portable.sh
 
+checkout=$PWD
 built=$PWD/artifacts/systems/${1:-}
 desk=$(mktemp -d)
 trap 'rm -rf "$desk"' EXIT
@@ -42,7 +45,19 @@ case ${1:-} in
     program=("${emulator[@]}" "$native") sample=("${emulator[@]}" "${built%/*}/linux-x64/HoldALock/HoldALock")
     child=("${program[@]}")
     tests=("${of_all[@]}" "${of_linux[@]}") ;;
-  *) echo "run.sh: name one of win-x64, linux-arm64, linux-arm and x86-64-v2" >&2; exit 2 ;;
+  portable-amd64)
+    # This loader searches none of Debian's folders.
+    sysroot=$(packaging/portable/sysroot.sh amd64) || exit
+    program=("$sysroot/lib64/ld-2.28.so" --inhibit-cache --library-path "$sysroot/lib64:$built/openssl/lib")
+    program+=("$built/quoll")
+    child=("${program[@]}") sample=("$checkout/artifacts/bin/HoldALock/release/HoldALock")
+    tests=("${of_all[@]}" "${of_linux[@]}" "${of_portable[@]}" "${of_openssl_1[@]}") ;;
+  portable-arm64)
+    sysroot=$(packaging/portable/sysroot.sh arm64) || exit
+    program=(qemu-aarch64 -cpu cortex-a72 -L "$sysroot" -E "LD_LIBRARY_PATH=$built/openssl/lib" "$built/quoll")
+    child=("${program[@]}") sample=("$checkout/artifacts/bin/HoldALock/release/HoldALock")
+    tests=("${of_all[@]}" "${of_linux[@]}" "${of_portable[@]}") ;;
+  *) echo "run.sh: name win-x64, linux-arm64, linux-arm, x86-64-v2, portable-amd64 or portable-arm64" >&2; exit 2 ;;
 esac
 [ $# -eq 1 ] || tests=("${@:2}")
 

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The tier lint: the format of C# files, and the linters of all scripts that unlinted.txt does not exempt.
+# The tier lint: the format of C# files, the workflows, and all scripts that unlinted.txt does not exempt.
 
 # Prints the files of the working tree, including those that are not committed yet. This needs no history.
 linted_files() {
@@ -31,6 +31,8 @@ mypy_outside_tests() {
   [[ $1 == ./tests/* ]] || mypy --strict --follow-imports=silent --no-error-summary --cache-dir=artifacts/mypy "$1"
 }
 
+check_workflows() { check_scripts '^\.github/workflows/.*\.yml$' actionlint actionlint; }
+
 # Usage: run_linter PROGRAM PART COMMAND...
 run_linter() {
   if ! command -v "$1" > /dev/null; then
@@ -46,10 +48,12 @@ run_lint() {
   local start=$SECONDS
   [ -z "$(missing_of shellcheck mypy)" ] || [ -n "$(why_no_installation)" ] || install shellcheck mypy
   install_from_conda ruff ruff=0.16
+  install_from_conda actionlint actionlint
   run_linter shellcheck lint-shellcheck check_shell shellcheck --external-sources --source-path=SCRIPTDIR
   run_linter ruff lint-ruff check_python ruff check --quiet
   run_linter ruff lint-ruff-format check_python ruff format --check --quiet
   run_linter mypy lint-mypy check_python mypy_outside_tests
+  run_linter actionlint lint-workflows check_workflows
 
   # The build runs the analyzers, and the rules of style that have a severity. This checks the layout.
   run_part lint-csharp dotnet format whitespace --folder --exclude artifacts --verify-no-changes

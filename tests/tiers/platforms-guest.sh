@@ -20,5 +20,5 @@ try_guest() {
   [ -d "$debian" ] || return 0
   read -r -a scenarios <<< "${QUOLL_GUEST_SCENARIOS:-}"
   # The emulator keeps one processor busy, and the other trials have timeouts.
-  run_part guest nice $scripts/run.sh "$debian" "$1"/quoll-*.oci.tar "${scenarios[@]}"
+  run_part guest nice $scripts/run.sh "$debian" "$1"/quoll-*-amd64.oci.tar "${scenarios[@]}"
 }

@@ -11,5 +11,6 @@ try_image() {
     return
   fi
   read -r -a scenarios <<< "${QUOLL_IMAGE_SCENARIOS:-}"
-  run_part image env RELEASED_FILES="$2" tests/platforms/image/run.sh "$1"/quoll-*.oci.tar "${scenarios[@]}"
+  run_part image env RELEASED_FILES="$2" tests/platforms/image/run.sh "$1"/quoll-*-"$architecture".oci.tar \
+    "${scenarios[@]}"
 }

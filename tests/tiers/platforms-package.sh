@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# The Debian package under systemd, on a minimal Debian. QUOLL_PACKAGE_SCENARIOS can name some of the scenarios in
-# tests/platforms/package.
+# The Debian package and the archive under systemd, on a minimal Debian. QUOLL_PACKAGE_SCENARIOS can name some of the
+# scenarios in tests/platforms/package.
 
 # Usage: try_package FILES RELEASED_FILES
 try_package() {
@@ -20,7 +20,8 @@ try_package() {
     if [ "$scenario" = s3 ] && ! command -v minio > /dev/null; then
       leave_out "the package's backups to S3" "  because this machine lacks minio"
     else
-      run_part "package-$scenario" $scripts/run.sh "$debian" "$1"/quoll_*.deb "$2"/quoll_*.deb "$scenario"
+      run_part "package-$scenario" $scripts/run.sh "$debian" "$1"/quoll_*_"$architecture".deb "$2"/quoll_*.deb \
+        "$scenario"
     fi
   done
 }

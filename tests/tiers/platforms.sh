@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# The tier platforms: the image, the Debian package and the chart, each on the software that runs it for users. The
-# nightly tier and release.sh include it. Its arguments select platforms. QUOLL_RELEASE can name a folder with the three
-# files, which are otherwise built from the checkout.
+# The tier platforms: the image, the Debian package, the archive and the chart, each on the software that runs it for
+# users. The nightly tier and release.sh include it. Its arguments select platforms. QUOLL_RELEASE can name a folder with
+# those files, which are otherwise built from the checkout.
 #
 # Each platforms-NAME.sh defines try_NAME, which gets that folder, and one with the files of the last release.
 . tests/tiers/packages.sh
@@ -23,7 +23,9 @@ build_platform_files() (
   cd "$1" && rm -rf "$2.new" || exit
   [ -n "${3:-}" ] ||
     dotnet publish src/Quoll.Cli --configuration Release --verbosity quiet -p:RunAnalyzers=false || exit
-  for kind in deb image helm; do
+  for kind in deb archive image helm; do
+    # The archive of 0.2.1459 has neither a script of its own nor an installer.
+    [ -d "packaging/$kind" ] || continue
     COMPRESSION=1 "packaging/$kind/build.sh" "$2.new" "$program" || exit
   done
   mv "$2.new" "$2"
@@ -76,6 +78,8 @@ obstacle=$(why_no_platforms)
 if [ -n "$obstacle" ]; then
   leave_out "the trials on real platforms" "  because $obstacle"
 else
+  # A release also has files for another processor.
+  architecture=$(dpkg --print-architecture)
   [ -d "$current_files" ] || run_part platform-files build_platform_files . "$current_files"
   if lacks_released_files; then run_part released-files build_released_files; fi
   if [ -d "$current_files" ] && ! lacks_released_files; then try_platforms; fi

@@ -27,7 +27,8 @@ internal sealed class InitSteps(InitFolder folder, InitPlan plan, RevokedReport 
         {
             lines.AddRange(
             [
-                "", "Install Quoll's Debian package on each server, and start the new ensemble:", .. Install("--new"),
+                "", "Install Quoll's Debian package or archive on each server, and start the new ensemble:",
+                .. Install("--new"),
                 "Use --new only for the first start of a new ensemble. To replace a lost machine, use --replace",
                 "in place of --new, so that the new server does not vote before it has the data.",
                 "", "Make the built-in znodes read-only, and give each application its subtree:", .. Connect(),

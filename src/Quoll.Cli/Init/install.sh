@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs this folder for the service of Quoll's Debian package.
+# Installs this folder for Quoll's service, which comes from the Debian package or the archive.
 set -eu
 usage="Usage: sudo sh install.sh OPTION
   --new      start a server of a new ensemble, or an additional server with a new id
@@ -104,7 +104,7 @@ start() {
 
 case $* in --new | --replace | --renew) ;; *) fail "$usage" ;; esac
 [ "$(id -u)" = 0 ] || fail "$usage"
-getent passwd quoll > /dev/null || fail "Install Quoll's Debian package first."
+getent passwd quoll > /dev/null || fail "Install Quoll's Debian package or its archive first."
 quoll init --help 2> /dev/null | grep -q -e --revoke ||
   fail "The installed Quoll is too old for these files. Upgrade it first."
 cd -- "$(dirname -- "$0")"

@@ -41,8 +41,8 @@ END
 # The files of the Debian package, without the time that its build and its installation take.
 install_files() {
   install "$program" /usr/bin
-  install -D packaging/deb/serve /usr/share/quoll/serve
-  cp packaging/deb/units/* /usr/lib/systemd/system
+  install -D packaging/service/serve /usr/share/quoll/serve
+  cp packaging/service/units/* /usr/lib/systemd/system
   getent passwd quoll || useradd --system --user-group quoll
   install -d -o quoll -g quoll -m 750 /var/backups/quoll
 }
@@ -78,7 +78,7 @@ machines() {
     home=/machines/zk$id
     for folder in $own_folders; do mkdir -p "$folder" "$home$folder"; done
     install -d -o quoll -g quoll -m 750 "$home/var/lib/quoll"
-    install -m 644 packaging/deb/zoo.cfg "$home/etc/quoll"
+    install -m 644 packaging/service/zoo.cfg "$home/etc/quoll"
     chmod 1777 "$home/tmp"
     if [ "$id" = 1 ]; then
       echo 1 > "$home/pid"
@@ -104,7 +104,7 @@ member() {
   machines "$1"
   echo "$1" > "/machines/zk$1/var/lib/quoll/myid"
   {
-    grep -v ^clientPortAddress packaging/deb/zoo.cfg
+    grep -v ^clientPortAddress packaging/service/zoo.cfg
     lines_of 1 2 3 "$1"
     echo "reconfigEnabled=${reconfig:-true}"
     echo "DigestAuthenticationProvider.superDigest=super:$(printf super:PASSWORD | openssl sha1 -binary | base64)"

@@ -107,7 +107,9 @@ public sealed class DebianPackageTests
             where !Path.Exists(Path.Combine(Path.GetDirectoryName(page)!, link.Groups[1].Value))
             select $"{Path.GetFileName(page)}: {link}");
         Assert.Empty(
-            from file in Directory.GetFiles($"{PackagingScript.Source}/packaging/deb", "*", SearchOption.AllDirectories)
+            from folder in (string[])["deb", "service"]
+            let path = $"{PackagingScript.Source}/packaging/{folder}"
+            from file in Directory.GetFiles(path, "*", SearchOption.AllDirectories)
             from page in Regex.Matches(File.ReadAllText(file), @"usr/share/doc/quoll/\S+\.md")
             where !File.Exists(files.File(page.Value))
             select $"{Path.GetFileName(file)}: {page}");

@@ -9,9 +9,9 @@ internal static class Deliverables
     /// <summary>The directory of the release that <c>packaging/release/try.sh</c> tries, or null.</summary>
     public static string? Release { get; } = Environment.GetEnvironmentVariable("QUOLL_RELEASE");
 
-    public static Task<string> DebianPackageAsync(string directory) => GetAsync("deb", "*.deb", directory, "0");
+    public static Task<string> DebianPackageAsync(string directory) => GetAsync("deb", "*_amd64.deb", directory, "0");
 
-    public static Task<string> ImageAsync(string directory) => GetAsync("image", "*.oci.tar", directory, "1");
+    public static Task<string> ImageAsync(string directory) => GetAsync("image", "*-amd64.oci.tar", directory, "1");
 
     public static Task<string> ChartAsync(string directory) => GetAsync("helm", "*.tgz", directory, "");
 

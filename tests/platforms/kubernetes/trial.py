@@ -2,6 +2,7 @@
 import argparse
 import logging
 import os
+import platform
 import socket
 import sys
 import time
@@ -15,6 +16,8 @@ from control_plane import ControlPlane
 from kubelet import Kubelet
 from manual import Manual
 from release import REGISTRY, Release
+
+ARCHITECTURE = "arm64" if platform.machine() == "aarch64" else "amd64"
 
 
 def parse() -> argparse.Namespace:
@@ -60,7 +63,7 @@ def main() -> int:
     plane.start()
     kubelet, charts = Kubelet(plane), {}
     for variable, folder in ("RELEASED_CHART", arguments.released), ("CHART", arguments.current):
-        kubelet.load(only_file(folder, "quoll-*.oci.tar"), REGISTRY)
+        kubelet.load(only_file(folder, f"quoll-*-{ARCHITECTURE}.oci.tar"), REGISTRY)
         charts[variable] = str(only_file(folder, "quoll-*.tgz"))
     background(kubelet.serve)
 

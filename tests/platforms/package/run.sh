@@ -1,6 +1,6 @@
 #!/bin/bash
 # Runs a scenario of scenarios.sh on a newly booted Debian: run.sh DEBIAN PACKAGE RELEASED_PACKAGE SCENARIO
-# DEBIAN is the result of debian.sh. Run this in the root of the checkout.
+# DEBIAN is the result of debian.sh. The archive lies beside PACKAGE. Run this in the root of the checkout.
 set -euo pipefail
 umask 022
 files=$(mktemp --directory)
@@ -9,12 +9,17 @@ chmod 755 "$files"
 mkdir -p "$files"/{waiting,shown,samples,quoll/{new,old}}
 cp "$2" "$files/quoll/new"
 cp "$3" "$files/quoll/old"
-cp --recursive --parents tests/{platforms,Quoll.Interop/Manual} packaging/deb/zoo.cfg docs/operate/restarts.md \
+cp --recursive --parents tests/{platforms,Quoll.Interop/Manual} packaging/service/zoo.cfg docs/operate/restarts.md \
   "$files/quoll"
+if [[ $4 == archive* ]]; then
+  cp "${2%/*}"/quoll-*-linux-"$(dpkg --print-architecture)".tar.gz "$files/quoll/new"
+  dpkg-deb --extract "$3" "$files/released"
+  COMPRESSION=1 packaging/archive/build.sh "$files/quoll/old" "$files/released/usr/bin/quoll"
+fi
 [ "$4" != s3 ] || cp "$(command -v minio)" "$files"
 
 # The manual builds the package in the command that installs it. Here, it must install the given one.
-printf '#!/bin/sh\nls /mnt/quoll/new/*.deb\n' | install /dev/stdin "$files/quoll/packaging/deb/build.sh"
+printf '#!/bin/sh\nls /mnt/quoll/new/*.deb\n' | install -D /dev/stdin "$files/quoll/packaging/deb/build.sh"
 python3 tests/platforms/package/blocks.py "$files" docs/start/install.md docs/operate/{checklist,security,upgrade}.md
 
 timeout 15m tests/platforms/cage.sh tests/platforms/boot.sh "$1" "$files" \

@@ -6,6 +6,7 @@ set -e
 . tests/Quoll.Interop/Manual/scenes/checklist.sh
 . tests/Quoll.Interop/Manual/scenes/security.sh
 . tests/Quoll.Interop/Manual/scenes/upgrade.sh
+. tests/platforms/package/archive.sh
 . tests/platforms/package/takeover.sh
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_MODE=a
 reboot_code=133
@@ -121,7 +122,7 @@ scenario_late_names() {
   echo 1 > /var/lib/quoll/myid
   for setting in {clientPortAddress,metricsProvider.httpHost}=late 'server.1=zk1:2888:3888;late:2181'; do
     echo 127.0.0.1 localhost zk1 > /etc/hosts
-    grep -v 127.0.0.1 packaging/deb/zoo.cfg > /etc/quoll/zoo.cfg
+    grep -v 127.0.0.1 packaging/service/zoo.cfg > /etc/quoll/zoo.cfg
     configure "$setting"
     fails systemctl restart quoll
     echo 127.0.0.1 late >> /etc/hosts

@@ -1,7 +1,15 @@
 # shellcheck shell=bash
 scene_install() {
+  COMPRESSION=1 run packaging/archive/build.sh
+  run install.sh
+  run 'systemctl enable --now quoll &&'
+  quoll create /kept yes
+  run uninstall
+
+  # The package finds the data that the archive's server has left.
   COMPRESSION=0 run 'apt install'
   run 'quoll health'
+  quoll get /kept | shows yes
   run 'enable --now quoll-backup.timer'
 
   # The same machine with Debian's ZooKeeper in place of Quoll's server.
