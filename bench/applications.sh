@@ -73,16 +73,6 @@ measure() { # the function that loads a kind, then the loads: runs them on $kind
 
 # ---- Tables ----
 
-rate() { calc "$(of "$1" "$2" rounds_per_s)" %.0f; } # kind load
-
-# The median of the rounds' ratios. A slow period of the machine affects both servers of a round alike.
-paired() { # kind kind load field
-  paste <(field "$(cat "$work/$1.$3.lines")" "$4") <(field "$(cat "$work/$2.$3.lines")" "$4") |
-    awk '{ printf "%f\n", $1 / $2 }' | median
-}
-
-ratio() { calc "$(paired "$@")" "%.1f ×"; } # kind kind load field
-
 share() { calc "$(paired "$@" rounds_per_s)"; } # kind kind load
 
 rate_table() {

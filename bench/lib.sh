@@ -210,6 +210,16 @@ of() { # the two names, then a field: the median of the rounds
 
 calc() { awk "BEGIN { printf \"${2:-%.1f}\", $1 }" | require_figure "the value of $1"; }
 
+rate() { calc "$(of "$1" "$2" rounds_per_s)" %.0f; } # kind load
+
+# The median of the rounds' ratios. A slow period of the machine affects both servers of a round alike.
+paired() { # kind kind load field
+  paste <(field "$(cat "$work/$1.$3.lines")" "$4") <(field "$(cat "$work/$2.$3.lines")" "$4") |
+    awk '{ printf "%f\n", $1 / $2 }' | median
+}
+
+ratio() { calc "$(paired "$@")" "%.1f ×"; } # kind kind load field
+
 holds() { awk "BEGIN { exit !($1) }"; }
 
 row() { printf '| %s ' "$@"; echo '|'; }

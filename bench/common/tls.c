@@ -30,6 +30,9 @@ void enable_tls(void) {
         fail_with_tls_error("cannot set up TLS");
     SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);
     SSL_CTX_set_ciphersuites(context, "TLS_AES_128_GCM_SHA256"); /* so that all servers do the same work */
+    /* Java's clients prefer X25519, too. With a system's default of P-384, handshakes take most of the time. */
+    if (SSL_CTX_set1_groups_list(context, "X25519") != 1)
+        fail_with_tls_error("OpenSSL has no X25519");
     SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
     signal(SIGPIPE, SIG_IGN); /* OpenSSL sends without MSG_NOSIGNAL. */
 }
