@@ -71,3 +71,11 @@ tests:
         eval_time: 16m
         exp_samples:
           - { labels: '{alertname="NoServerFound"}', value: 1 }
+  # Servers in a job with another name, or that push their metrics, are found.
+  - interval: 1m
+    input_series:
+      - { series: 'quoll_info{job="zookeeper", state="leader"}', values: 1x20 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: []

@@ -9,10 +9,10 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer."
       - alert: NoServerFound
-        expr: absent(up{job="quoll"})
+        expr: absent(up{job="quoll"}) and on() absent(quoll_info)
         for: 5m
         annotations:
-          summary: "Prometheus knows no server in the job quoll. In Kubernetes, all pods may be pending."
+          summary: "Prometheus has no metrics of any server. In Kubernetes, all pods may be pending."
       - alert: NoLeader
         expr: quoll_info{state=~"looking|read-only"} == 1
         for: 1m

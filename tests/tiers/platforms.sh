@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # The tier platforms: the image, the Debian package, the archive and the chart, each on the software that runs it for
-# users. The nightly tier and release.sh include it. Its arguments select platforms. QUOLL_RELEASE can name a folder with
-# those files, which are otherwise built from the checkout.
+# users. The nightly tier and release.sh include it. Its arguments select platforms. QUOLL_RELEASE can name a folder
+# with those files, which are otherwise built from the checkout.
 #
 # Each platforms-NAME.sh defines try_NAME, which gets that folder, and one with the files of the last release.
 . tests/tiers/packages.sh

@@ -145,6 +145,9 @@ internal sealed class ZnodeReader(PeerLoop loop)
             : throw ApiException.NoAuth($"You do not have permission to read {copy.Path}.");
     });
 
+    public Task<bool> ExistsAsync(string path) =>
+        loop.AskAsync(peer => peer.Introspection.Tree.Find(Encoding.UTF8.GetBytes(path)) != 0);
+
     /// <summary>Asks on the server's turn, while it serves clients.</summary>
     public async Task<T> AskAsync<T>(Func<Introspection, T> question)
     {

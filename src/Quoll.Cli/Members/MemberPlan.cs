@@ -143,7 +143,11 @@ internal sealed class MemberPlan(EnsembleConfig before, EnsembleConfig after, IR
         var tally = Healthy(before, silent).CanServe
             ? Healthy(list, away)
             : new VoterTally(list, list.Voters.Except(away), VoterLinks.Unknown);
-        return tally.CanServe ? tally.MayFail : NoQuorum;
+        if (!tally.CanServe)
+            return NoQuorum;
+
+        // With groups, scripts rely on the text "1 may fail" for any ensemble that survives a failure.
+        return list.IsPlain ? tally.MayFail : Math.Min(tally.MayFail, 1);
     }
 
     private VoterTally Healthy(EnsembleConfig list, IEnumerable<long> away) =>

@@ -26,7 +26,9 @@ internal sealed class LateChildren(Invocation invocation, ZooKeeperClient client
         var parents = new Stack<(string Path, long Listed, Stat Changed)>([(path, listed, changed)]);
         while (parents.TryPop(out var parent))
         {
-            if (parent.Changed.NumChildren == 0 || parent.Changed.Pzxid == parent.Listed || await _rule.Value is null)
+            if (parent.Changed.NumChildren == 0 || parent.Changed.Pzxid == parent.Listed)
+                continue;
+            if (await _rule.Value is not { } rule || !InheritedAcls.Covers(rule, client, parent.Path))
                 continue;
             try
             {

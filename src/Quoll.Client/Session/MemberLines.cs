@@ -16,8 +16,15 @@ internal static class MemberLines
         var members = text.Split('\n', StringSplitOptions.TrimEntries)
             .Where(line => line.StartsWith("server.", StringComparison.Ordinal))
             .Select(line => line[(line.IndexOf('=', StringComparison.Ordinal) + 1)..].Split(';'))
-            .Select(parts => (Plain: AddressIn(parts, 1), Secure: isTls ? AddressIn(parts, 2) : null))
+            .Select(parts => (Parts: parts, Plain: AddressIn(parts, 1), Secure: isTls ? AddressIn(parts, 2) : null))
             .ToList();
+
+        // In the files of quoll init, no line has a port for clients. Each server has its own host, and the same port.
+        if (isTls && members.TrueForAll(member => member.Parts.Length == 1))
+        {
+            var all = members.ConvertAll(member => AddressIn([member.Parts[0], $"{current.Port}"], 1)!);
+            return all.Contains(current) && all.Distinct().Count() == all.Count ? [.. all] : [];
+        }
 
         // Most lines lack the port for TLS. It is the same on all servers, unless their plain ports take TLS, too.
         var keepsPort = isTls && !members.Exists(member => member.Plain?.Port == current.Port);

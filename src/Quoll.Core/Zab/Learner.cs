@@ -276,6 +276,7 @@ internal sealed class Learner
 
     // Apache's master pings twice in a tick, but its pings wait behind the transactions that this server has not read
     // yet. It accepts a report at any time. A Quoll master must get none unasked: it counts answers to confirm syncs.
+    // Only 0.1.0 cannot be told from Apache's, which docs/operate/upgrade.md says.
     private void ReportSessionsIfOverdue()
     {
         if (_sessionsReportedAt is not { } last || _now - last < _ensemble.TickTime * 3L / 4)

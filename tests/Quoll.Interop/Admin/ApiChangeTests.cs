@@ -96,6 +96,22 @@ public sealed class ApiChangeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Of_two_deletes_at_once_the_later_one_finds_the_root_missing()
+    {
+        _api.User = Super;
+        for (var round = 0; round < 20; round++)
+        {
+            await _client.PutAsync("/old/a", "");
+            var path = $"znodes/old?zxid={(await _api.GetAsync("delete-plan/old")).GetProperty("zxid")}";
+
+            var answers = await Task.WhenAll(
+                _api.TrySendAsync(HttpMethod.Delete, path, null), _api.TrySendAsync(HttpMethod.Delete, path, null));
+
+            Assert.Equal([200, 404], answers.Select(answer => answer.Status).Order());
+        }
+    }
+
+    [Fact]
     public async Task An_export_is_imported_somewhere_else()
     {
         _api.User = Super;

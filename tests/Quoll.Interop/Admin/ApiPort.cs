@@ -28,6 +28,13 @@ internal sealed class ApiPort(int port) : IDisposable
 
     public async Task<string> SendTextAsync(HttpMethod method, string path, HttpContent? content, int status = 200)
     {
+        var answer = await TrySendAsync(method, path, content);
+        Assert.True(status == answer.Status, $"{method} {path}: {answer.Status} {answer.Text}");
+        return answer.Text;
+    }
+
+    public async Task<(int Status, string Text)> TrySendAsync(HttpMethod method, string path, HttpContent? content)
+    {
         using var request = new HttpRequestMessage(method, $"http://127.0.0.1:{port}/api/v1/{path}") { Content = content };
         if (User is not null)
             request.Headers.TryAddWithoutValidation("Authorization", User);
@@ -35,7 +42,6 @@ internal sealed class ApiPort(int port) : IDisposable
             request.Headers.TryAddWithoutValidation(name, value);
         using var response = await _http.SendAsync(request, TestContext.Current.CancellationToken);
         var text = await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
-        Assert.True(status == (int)response.StatusCode, $"{method} {path}: {(int)response.StatusCode} {text}");
-        return text;
+        return ((int)response.StatusCode, text);
     }
 }

@@ -57,9 +57,11 @@ public sealed class AclOpeningTests
     [InlineData($"setAcl -R -v 0 /app {Owner}", 0)]
     [InlineData("moveacl --remove /app ip:192.0.2.1 --apply --yes", 0)]
     [InlineData("setAcl -R /app ip:192.0.2.2:cdrwa", 1)]
-    public async Task Children_that_are_created_meanwhile_do_not_keep_the_old_ACL(string line, int code)
+    [InlineData("setAcl -R /app ip:192.0.2.2:cdrwa", 0, "/elsewhere")]
+    public async Task Children_that_are_created_meanwhile_do_not_keep_the_old_ACL(
+        string line, int code, string root = "/app")
     {
-        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, "inheritAcls=/app");
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, $"inheritAcls={root}");
         await new QuollShell(server.Address).ScriptAsync($"create /app '' {Old}", "create /app/jobs");
         await using var owner = await ZooKeeperClient.ConnectAsync(server.Address);
         var writes = 0;
@@ -73,7 +75,7 @@ public sealed class AclOpeningTests
         Assert.True(exitCode == code, string.Join('\n', printed));
         if (code == 0)
         {
-            var export = await new QuollShell(server.Address).DoAsync("export", "/app");
+            var export = await new QuollShell(server.Address).DoAsync(["export", "/app", .. Super]);
             Assert.Contains(export, znode => znode.Contains("/late/deep", StringComparison.Ordinal));
             Assert.DoesNotContain(export, znode => znode.Contains("ip:192.0.2.1", StringComparison.Ordinal));
         }

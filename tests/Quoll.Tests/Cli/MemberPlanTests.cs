@@ -48,6 +48,16 @@ public sealed class MemberPlanTests
     }
 
     [Fact]
+    public void With_groups_the_text_for_an_ensemble_that_survives_failures_is_always_the_same()
+    {
+        var list = EnsembleConfig.Parse(Lines("1 2 3 4 5") + "\ngroup.1=1:2:3:4:5")!;
+
+        var now = new MemberPlan(list, list, new HashSet<long>()).Lines().First();
+
+        Assert.Equal("now: servers 1, 2, 3, 4, 5 vote; 1 may fail", now);
+    }
+
+    [Fact]
     public void The_version_of_a_list_does_not_matter_but_each_address_does()
     {
         var list = EnsembleConfig.Parse("server.1=a:1:2;2181\nversion=100000000")!;
