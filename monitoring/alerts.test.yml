@@ -63,6 +63,7 @@ tests:
   - interval: 1m
     input_series:
       - { series: 'up{job="quoll"}', values: 1x10 stale }
+      - { series: 'quoll_info{job="staging", state="leader"}', values: 1x20 }
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 15m

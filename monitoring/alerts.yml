@@ -9,10 +9,11 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer."
       - alert: NoServerFound
-        expr: absent(up{job="quoll"}) and on() absent(quoll_info)
+        # Servers in other jobs, or that push their metrics, count only if this job has had none for a day.
+        expr: absent(up{job="quoll"}) and on() (absent(quoll_info) or count(max_over_time(up{job="quoll"}[1d])))
         for: 5m
         annotations:
-          summary: "Prometheus has no metrics of any server. In Kubernetes, all pods may be pending."
+          summary: "Prometheus knows no server in the job quoll. In Kubernetes, all pods may be pending."
       - alert: NoLeader
         expr: quoll_info{state=~"looking|read-only"} == 1
         for: 1m

@@ -72,10 +72,13 @@ trap discard_copies EXIT
 copy_files
 add_user
 # An upgrade does not bring back a file that the operator has moved away.
-[ -e /$list ] || add_configuration
+if [ ! -e /$list ] || [ ! -e /usr/bin/quoll ]; then add_configuration; fi
 replace_files
 
 echo "Installed Quoll ${version%+*}."
+for file in /etc/systemd/system/quoll.service /usr/local/bin/quoll; do
+  [ ! -e $file ] || echo "warning: $file is not from this archive, and is used in place of the installed file." >&2
+done
 if [ ! -d /run/systemd/system ]; then
   echo "systemd is not running. To start the server, run as the user quoll: quoll serve /etc/quoll/zoo.cfg"
   exit

@@ -56,11 +56,11 @@ log_in() {
 }
 
 # Usage: manifest_of REPOSITORY
-# Prints nothing if the registry lacks this version. Some registries deny access to a repository that does not exist.
+# Prints nothing if the registry says that it lacks this version. After a denial, that is unknown.
 manifest_of() {
   skopeo inspect --raw "docker://$1:$version" 2> "$work/error" ||
-    grep -qiE 'manifest unknown|name unknown|not found|denied|forbidden' "$work/error" ||
-    fail "cannot read $1: $(cat "$work/error")"
+    grep -qiE 'manifest unknown|name unknown|not found' "$work/error" ||
+    fail "cannot read $1. If it does not exist, create it in the registry. $(cat "$work/error")"
 }
 
 # Usage: push_to_registry REPOSITORY TEXT COMMAND...

@@ -2,7 +2,7 @@
 # Usage: files.sh DIRECTORY VERSION
 # Checks that the archive, the Debian package and the image of each processor have the same program and its notices.
 # For arm64, the image's program then serves a client under qemu, with the image's libraries.
-set -euo pipefail
+set -eEuo pipefail
 release=$(realpath "$1") version=$2
 tests=$(realpath "$(dirname "$0")/..")
 work=$(mktemp --directory)
@@ -10,7 +10,8 @@ trap 'rm -rf "$work"' EXIT
 trap 'echo "files.sh, line $LINENO: $BASH_COMMAND" >&2' ERR
 cd "$work"
 
-has_notices() { grep -q vbAccelerator "$1" && grep -q 'License notice for zlib-ng' "$1" && grep -qi hpack "$1"; }
+# Usage: has_notices FILE LISTS. .NET and ASP.NET Core have one list each.
+has_notices() { grep -q vbAccelerator "$1" && [ "$(grep -c 'uses third-party libraries' "$1")" = "$2" ]; }
 
 # Usage: unpack_image ARCHITECTURE. Takes that processor's image out of the one for both, as a container engine does.
 unpack_image() {
@@ -33,7 +34,7 @@ for architecture in amd64 arm64; do (
   unpack_image $architecture
   for root in archive/files package image; do
     cmp archive/quoll $root/usr/bin/quoll
-    has_notices $root/usr/share/doc/quoll/NOTICES.txt
+    has_notices $root/usr/share/doc/quoll/NOTICES.txt 2
   done
   (cd archive/files && sha256sum --check --quiet usr/share/quoll/installed-files)
 ); done
@@ -54,5 +55,5 @@ printf '#!/bin/sh\nexec %s "$@"\n' "$emulator $work/arm64/image/usr/bin/quoll" |
 
 unzip -q "$release/Quoll.Tool.$version.nupkg" -d tool
 cat tool/{copyright,THIRD-PARTY-NOTICES.TXT} > tool/notices
-has_notices tool/notices
+has_notices tool/notices 1
 echo "The files for both processors agree, and have their notices."

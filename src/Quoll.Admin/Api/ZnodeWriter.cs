@@ -66,7 +66,7 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
         catch (ZooKeeperException e)
         {
             var done = $" {batches.Done} of {found.Count} znodes were deleted.";
-            
+
             // Scripts read 404 as "the whole subtree is gone".
             throw e.Error == ErrorCode.NoNode && await znodes.ExistsAsync(root)
                 ? ApiException.Changed($"{batches.Failed} was deleted by another request meanwhile.{done}")

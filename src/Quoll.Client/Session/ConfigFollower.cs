@@ -41,7 +41,8 @@ internal sealed class ConfigFollower(ZooKeeperClient client, SessionHost host) :
         try
         {
             var current = ServerAddresses.ParseServer(client.State.Server ?? "");
-            servers = MemberLines.AddressesIn(text, client.Options.Tls is not null, current);
+            var given = ServerAddresses.Parse(client.Options.ConnectionString).Servers;
+            servers = MemberLines.AddressesIn(text, client.Options.Tls is not null, current, given);
         }
         catch (ArgumentException e)
         {

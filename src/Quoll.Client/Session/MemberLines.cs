@@ -10,8 +10,10 @@ internal static class MemberLines
     /// <param name="text">The configuration.</param>
     /// <param name="isTls">The client uses TLS.</param>
     /// <param name="current">The address that works for it.</param>
+    /// <param name="given">The addresses of its connection string.</param>
     /// <exception cref="ArgumentException">A line is invalid.</exception>
-    public static ServerAddress[] AddressesIn(string text, bool isTls, ServerAddress current)
+    public static ServerAddress[] AddressesIn(
+        string text, bool isTls, ServerAddress current, IEnumerable<ServerAddress> given)
     {
         var members = text.Split('\n', StringSplitOptions.TrimEntries)
             .Where(line => line.StartsWith("server.", StringComparison.Ordinal))
@@ -23,7 +25,9 @@ internal static class MemberLines
         if (isTls && members.TrueForAll(member => member.Parts.Length == 1))
         {
             var all = members.ConvertAll(member => AddressIn([member.Parts[0], $"{current.Port}"], 1)!);
-            return all.Contains(current) && all.Distinct().Count() == all.Count ? [.. all] : [];
+            var fits = all.Contains(current) && all.Distinct().Count() == all.Count
+                && given.All(server => server.Port == current.Port);
+            return fits ? [.. all] : [];
         }
 
         // Most lines lack the port for TLS. It is the same on all servers, unless their plain ports take TLS, too.

@@ -89,14 +89,16 @@ public sealed class FollowTests
     [InlineData("server.1=zk1:2888:3888\nserver.2=zk2:2888:3888:participant", true, "zk1:2281", "zk1:2281 zk2:2281")]
     [InlineData("server.1=[fd00::1]:2888:3888", true, "[fd00::1]:2281", "[fd00::1]:2281")]
     [InlineData("server.1=zk1:2888:3888\nserver.2=zk2:2888:3888", true, "proxy:2281", "")]
+    [InlineData("server.1=zk1:2888:3888\nserver.2=zk2:2888:3888", true, "zk1:2281,zk2:2282", "")]
     [InlineData("server.1=zk1:2888:3888\nserver.2=zk1:2889:3889", true, "zk1:2281", "")]
     [InlineData("server.1=zk1:2888:3888;;2281\nserver.2=zk2:2888:3888", true, "zk1:2281", "zk1:2281")]
     [InlineData("server.1=localhost:2888:3888;2181", false, "zk1:2181", "")]
     [InlineData("server.1=[::1]:2888:3888;0.0.0.0:2181", false, "zk1:2181", "")]
     public void The_working_address_decides_which_others_are_usable(
-        string text, bool isTls, string current, string expected)
+        string text, bool isTls, string connectionString, string expected)
     {
-        var found = MemberLines.AddressesIn(text, isTls, ServerAddresses.ParseServer(current));
+        var given = ServerAddresses.Parse(connectionString).Servers;
+        var found = MemberLines.AddressesIn(text, isTls, given[0], given);
         Assert.Equal(expected, string.Join(' ', found.AsEnumerable()));
     }
 

@@ -84,11 +84,16 @@ scenario_archive_refusals() {
   (cd /root/new/files && sha256sum usr/bin/quoll > usr/share/quoll/installed-files)
   is_refused 'does not run on this machine'
 
-  dpkg --install new/*.deb
+  configure maxClientCnxns=7
+  dpkg --install --force-confold new/*.deb
+  grep -x maxClientCnxns=7 /etc/quoll/zoo.cfg
   fails /usr/share/quoll/uninstall
   is_refused "Quoll's Debian package"
   dpkg --remove quoll
   is_refused 'remaining configuration'
+  dpkg --purge quoll
+  install_archive new
+  systemctl start quoll
 }
 
 scenario_archive_checklist() {
