@@ -89,4 +89,5 @@ if systemctl --quiet is-active quoll.service; then
   echo "The running server keeps its version until you restart it: sudo systemctl restart quoll"
 else
   echo "To start the server, now and at each boot: sudo systemctl enable --now quoll"
+  echo "To replace an Apache server and keep its data, first read /usr/share/doc/quoll/start/install.md."
 fi

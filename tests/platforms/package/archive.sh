@@ -85,7 +85,10 @@ scenario_archive_refusals() {
   is_refused 'does not run on this machine'
 
   configure maxClientCnxns=7
-  dpkg --install --force-confold new/*.deb
+  { dpkg --install new/*.deb 2>&1 || true; } | shows 'First run /usr/share/quoll/uninstall'
+
+  # The last release's package does not know the archive.
+  dpkg --install --force-confold old/*.deb
   grep -x maxClientCnxns=7 /etc/quoll/zoo.cfg
   fails /usr/share/quoll/uninstall
   is_refused "Quoll's Debian package"
@@ -94,6 +97,28 @@ scenario_archive_refusals() {
   dpkg --purge quoll
   install_archive new
   systemctl start quoll
+}
+
+scenario_archive_on_files_of_apache() {
+  dpkg --install /debs/zookeeper_*.deb
+  install -d --owner=zookeeper /opt/zookeeper/{conf,data}
+  printf '%s\n' dataDir=/opt/zookeeper/data clientPort=2181 admin.enableServer=false > /opt/zookeeper/conf/zoo.cfg
+  systemd-run --unit=apache --uid=zookeeper java -cp /usr/share/java/zookeeper.jar \
+    org.apache.zookeeper.server.quorum.QuorumPeerMain /opt/zookeeper/conf/zoo.cfg
+  install_archive new | shows 'To replace an Apache server'
+  serves localhost
+  quoll create /kept yes
+  systemctl stop apache
+
+  sample install /usr/bin/quoll | install -D --mode=644 /dev/stdin /etc/systemd/system/quoll.service.d/override.conf
+  sample install CONFIG= | install -D --mode=644 /dev/stdin /etc/systemd/system/quoll-backup.service.d/override.conf
+  systemctl daemon-reload
+  systemctl enable --now quoll
+  quoll get /kept | shows yes
+  systemctl reload quoll
+  chown zookeeper /var/backups/quoll
+  systemctl start quoll-backup
+  quoll get /kept --at 0x2 --data /var/backups/quoll | shows yes
 }
 
 scenario_archive_checklist() {
