@@ -11,8 +11,12 @@ the_C_library_has_all_that_the_program_imports() {
   prints '^GLIBC_2\.(1?[0-9]|2[0-8])(\.|$)' sh -c \
     "readelf --version-info '$built/quoll' | grep -o 'GLIBC_2[0-9.]*' | sort -V | tail -n 1"
   readelf --dyn-syms --wide "$sysroot/lib64/libc.so.6" | awk '$7 != "UND" { sub(/@.*/, "", $8); print $8 }' > exports
-  grep -rlF 'Library = "libc"' "$checkout/src" --include='*.cs' | xargs grep -hoP 'EntryPoint = "\K\w+' > imports
-  grep -rhoP 'TryGetExport\(.*, "\K\w+' "$checkout/src" --include='*.cs' >> imports
+
+  # The trials of a release have deleted the libraries' sources, so this reads them from the commit.
+  local search=(git -C "$checkout" grep)
+  "${search[@]}" -lF 'Library = "libc"' HEAD -- 'src/*.cs' | xargs git -C "$checkout" show |
+    grep -oP 'EntryPoint = "\K\w+' > imports
+  "${search[@]}" -hoP 'TryGetExport\(.*, "\K\w+' HEAD -- 'src/*.cs' >> imports
   prints fdatasync cat imports
   while read -r name; do
     grep -qx "$name" exports || fail "glibc 2.28 lacks $name"
