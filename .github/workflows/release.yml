@@ -62,7 +62,9 @@ jobs:
           GH_REPO: ${{ github.repository }}
         run: |
           tag=$GITHUB_REF_NAME
-          if ! is_draft=$(gh release view "$tag" --json isDraft --jq .isDraft); then
+          if ! is_draft=$(gh release view "$tag" --json isDraft --jq .isDraft 2> error); then
+            # After any other error, a published release may exist, whose files the upload would replace.
+            grep 'release not found' error || { cat error; exit 1; }
             gh release create "$tag" --draft --verify-tag --title "Quoll ${tag#v}" \
               --notes "See the [changelog]($GITHUB_SERVER_URL/$GH_REPO/blob/$tag/CHANGELOG.md)."
           elif [ "$is_draft" != true ]; then
