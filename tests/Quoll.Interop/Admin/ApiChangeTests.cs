@@ -96,7 +96,7 @@ public sealed class ApiChangeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Of_two_deletes_at_once_the_later_one_finds_the_root_missing()
+    public async Task Of_two_deletes_at_once_the_later_one_reports_no_conflict()
     {
         _api.User = Super;
         for (var round = 0; round < 20; round++)
@@ -107,7 +107,9 @@ public sealed class ApiChangeTests : IAsyncLifetime
             var answers = await Task.WhenAll(
                 _api.TrySendAsync(HttpMethod.Delete, path, null), _api.TrySendAsync(HttpMethod.Delete, path, null));
 
-            Assert.Equal([200, 404], answers.Select(answer => answer.Status).Order());
+            // A delete that begins after the root is gone finds nothing to delete, and succeeds.
+            Assert.Matches("^200 (200|404)$", string.Join(' ', answers.Select(answer => answer.Status).Order()));
+            Assert.Null(await _client.ExistsAsync("/old"));
         }
     }
 
