@@ -54,12 +54,13 @@ why_no_platforms() {
   fi
 }
 
-# The trials mostly wait for their servers, so they run beside each other.
-try_platforms() {
+# Usage: try_together PLATFORM...
+# Tries those of these platforms that are selected, at the same time.
+try_together() {
   local platform
-  local -A trials
-  for platform in "${platforms[@]}"; do
-    [ -z "${trials[$platform]:-}" ] || continue
+  local -A trials=()
+  for platform; do
+    [[ " ${platforms[*]} " == *" $platform "* ]] || continue
     (
       # shellcheck source=/dev/null
       . "tests/tiers/platforms-$platform.sh"
@@ -82,5 +83,11 @@ else
   architecture=$(dpkg --print-architecture)
   [ -d "$current_files" ] || run_part platform-files build_platform_files . "$current_files"
   if lacks_released_files; then run_part released-files build_released_files; fi
-  if [ -d "$current_files" ] && ! lacks_released_files; then try_platforms; fi
+  if [ -d "$current_files" ] && ! lacks_released_files; then
+    try_together image package guest
+
+    # The chart's scenarios run about twenty servers, with the real timeouts of Helm and the probes. On two processors,
+    # those expire if the other trials run at the same time.
+    try_together kubernetes
+  fi
 fi
