@@ -17,6 +17,7 @@ public sealed class PackageTests(RecipeServers servers, NewUser user)
 
     [Theory]
     [EachServer]
+    [Trait("runs", "nightly")]
     public async Task A_trimmed_program_with_its_own_runtime_is_published_without_a_warning_and_runs(ServerKind kind) =>
         await HoldsALockAsync(await user.TrimmedAsync(), kind);
 

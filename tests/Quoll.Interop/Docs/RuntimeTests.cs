@@ -3,6 +3,7 @@ using Quoll.Interop.Clients;
 namespace Quoll.Interop.Docs;
 
 /// <summary>Uses the packages on each version of .NET that they are built for.</summary>
+[Trait("runs", "nightly")]
 public sealed class RuntimeTests(NewUser user)
 {
     [Fact]

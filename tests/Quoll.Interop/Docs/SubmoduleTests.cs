@@ -2,16 +2,15 @@ using Quoll.Interop.Embedded;
 
 namespace Quoll.Interop.Docs;
 
-/// <summary>Uses the projects of a git submodule. This needs no packages, and runs while <see cref="PackageTests"/> builds them.</summary>
+/// <summary>Uses the projects of a git submodule, which compiles the libraries and the server once more.</summary>
+[Trait("runs", "nightly")]
 public sealed class SubmoduleTests(NewUser user)
 {
     [Fact]
     public async Task The_service_of_the_docs_works_with_a_submodule_on_the_oldest_runtime() =>
         await RuntimeTests.PassesItsTestAsync(await user.ServiceFromSubmoduleAsync(), 8);
 
-    // This compiles the whole server once more.
     [Fact]
-    [Trait("runs", "nightly")]
     public async Task Three_copies_of_a_service_form_their_own_ensemble_with_a_submodule() =>
         await LifeTests.DemonstratesAsync(await user.OwnEnsembleFromSubmoduleAsync(), "127.0.11.2");
 }
