@@ -87,7 +87,7 @@ else
     try_together image package guest
 
     # The chart's scenarios run about twenty servers, with the real timeouts of Helm and the probes. On two processors,
-    # those expire if the other trials run at the same time.
+    # those can expire if the other trials run at the same time.
     try_together kubernetes
   fi
 fi
