@@ -5,7 +5,7 @@
 
 beside_apache=(
   'Compare.*' 'Exchange.*' Config.ClickHouseTests Members.WrongDigestTests Security.{Sasl,Tls}EnsembleTests
-  Ensembles.{Ensemble,Kill,LiveReplacement,ObserverMaster,Reconfig,Replace,Restart,Synchronisation}Tests
+  Ensembles.{Ensemble,Kill,LatePing,LiveReplacement,ObserverMaster,Reconfig,Replace,Restart,Synchronisation}Tests
 )
 
 # The one test that is filtered out needs the snapshot that 3.8 writes at each start.

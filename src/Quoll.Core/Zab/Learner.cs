@@ -23,7 +23,7 @@ internal sealed class Learner
     private MemberFeatures? _features;
     private UnreachedVoters? _unreached;
     private Instant _activeSince;
-    private Instant? _sessionsReportedAt;   // null under a Quoll master
+    private SessionReports? _sessionReports;   // null under a master with Quoll's mark
     private bool? _reportedFreeSpace;   // null if the master cannot read such a report
 
     public Learner(Ensemble ensemble, ILearnerHost host, ILeaderReplies replies, MasterPort master, Instant now)
@@ -269,26 +269,15 @@ internal sealed class Learner
             _ensemble.Peers.Send(Link, PacketType.DiskSpace, default, data);
         }
 
-        ReportSessionsIfOverdue();
+        if (_sessionReports?.IsOverdue(_now) == true && TakeTouched() is { IsEmpty: false } sessions)
+            _ensemble.Peers.Send(Link, PacketType.Ping, Proposals.Committed, sessions);
         if (Lease is { } lease && _leaseLink?.WhyLeave(_now, lease) is { } why)
             End(_leaseLink.Link.Closed ? EndCause.Disconnected : EndCause.Silence, why);
     }
 
-    // Apache's master pings twice in a tick, but its pings wait behind the transactions that this server has not read
-    // yet. It accepts a report at any time. A Quoll master must get none unasked: it counts answers to confirm syncs.
-    // Only 0.1.0 cannot be told from Apache's, which docs/operate/upgrade.md says.
-    private void ReportSessionsIfOverdue()
-    {
-        if (_sessionsReportedAt is not { } last || _now - last < _ensemble.TickTime * 3L / 4)
-            return;
-        if (TakeTouched() is { IsEmpty: false } sessions)
-            _ensemble.Peers.Send(Link, PacketType.Ping, Proposals.Committed, sessions);
-    }
-
     private ReadOnlySpan<byte> TakeTouched()
     {
-        if (_sessionsReportedAt is not null)
-            _sessionsReportedAt = _now;
+        _sessionReports?.OnReported(_now);
         return _replies.TakeTouched();
     }
 
@@ -328,7 +317,7 @@ internal sealed class Learner
         }
 
         var info = LeaderInfo.Read(data);
-        _sessionsReportedAt = data.EndsWith(Ensemble.QuollMark) ? null : _now;
+        _sessionReports = data.EndsWith(Ensemble.QuollMark) ? null : new SessionReports(_ensemble);
         _features = info is { HasExtensions: true } ? _ensemble.Features : null;
         History = new HistoryCheck(_ensemble, _master, Epoch, info);
         if (Refuses(History.BeforePromise(_now)))
@@ -465,6 +454,7 @@ internal sealed class Learner
         _leaseLink?.RestartTimeout(_now);
         Watch.OnActive();
         _ensemble.Peers.Send(Link, PacketType.Ack, Zxid.OfEpoch(Epoch));
+        _sessionReports?.Begin(Link, _changes.Observes, _now);
         _changes.OnUpToDate(Proposals.Committed);
         if (_changes.Why is null)
             _host.OnActive();
@@ -511,6 +501,8 @@ internal sealed class Learner
 
     private bool OnReply(scoped in QuorumPacket packet)
     {
+        if (_sessionReports?.TryTakeAnswer(packet, _now) == true)
+            return true;
         if ((PacketType)packet.Type == PacketType.Revalidate)
             _replies.OnRevalidated(packet);
         else if ((PacketType)packet.Type == PacketType.DiskSpace)
