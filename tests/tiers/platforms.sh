@@ -55,12 +55,11 @@ why_no_platforms() {
 }
 
 # Usage: try_together PLATFORM...
-# Tries those of these platforms that are selected, at the same time.
+# Tries these platforms at the same time.
 try_together() {
   local platform
   local -A trials=()
   for platform; do
-    [[ " ${platforms[*]} " == *" $platform "* ]] || continue
     (
       # shellcheck source=/dev/null
       . "tests/tiers/platforms-$platform.sh"
@@ -84,10 +83,10 @@ else
   [ -d "$current_files" ] || run_part platform-files build_platform_files . "$current_files"
   if lacks_released_files; then run_part released-files build_released_files; fi
   if [ -d "$current_files" ] && ! lacks_released_files; then
-    try_together image package guest
-
     # The chart's scenarios run about twenty servers, with the real timeouts of Helm and the probes. On two processors,
     # those can expire if the other trials run at the same time.
-    try_together kubernetes
+    mapfile -t others < <(printf '%s\n' "${platforms[@]}" | grep -vx kubernetes)
+    try_together "${others[@]}"
+    [[ " ${platforms[*]} " != *" kubernetes "* ]] || try_together kubernetes
   fi
 fi
