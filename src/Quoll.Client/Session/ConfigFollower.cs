@@ -41,8 +41,7 @@ internal sealed class ConfigFollower(ZooKeeperClient client, SessionHost host) :
         try
         {
             var current = ServerAddresses.ParseServer(client.State.Server ?? "");
-            var given = ServerAddresses.Parse(client.Options.ConnectionString).Servers;
-            servers = MemberLines.AddressesIn(text, client.Options.Tls is not null, current, given);
+            servers = MemberLines.AddressesIn(text, client.Options.Tls is not null, current, host.GivenServers);
         }
         catch (ArgumentException e)
         {

@@ -32,6 +32,7 @@ internal sealed class SessionHost : IPoolUser
         Options = options;
         var servers = options.ParseServers();
         (Root, RepeatedRoot, _observers) = (servers.Root, servers.RepeatedRoot, new StateObservers(this));
+        GivenServers = servers.Servers;
         Schedule = options.Schedule ?? OnThreadPool;
         _budget = new AnswerBudget(Schedule);
         Logger = options.LoggerFactory is { } logs
@@ -54,6 +55,9 @@ internal sealed class SessionHost : IPoolUser
     public ZooKeeperClientOptions Options { get; }
 
     public ILogger Logger { get; }
+
+    /// <summary>The servers that the program has named last.</summary>
+    public IReadOnlyList<ServerAddress> GivenServers { get; private set; }
 
     /// <summary>The root of all paths, from the connection string.</summary>
     public string Root { get; }
@@ -138,6 +142,7 @@ internal sealed class SessionHost : IPoolUser
         if (servers.Root != Root)
             throw new ArgumentException(
                 $"The chroot of this client is '{Root}' and cannot change to '{servers.Root}'.");
+        GivenServers = servers.Servers;
         Report(_ => _machine.SetServers(servers.Servers));
     }
 

@@ -1,9 +1,8 @@
-using System.Collections.Concurrent;
 using System.Security.Cryptography.X509Certificates;
-using Microsoft.Extensions.Logging;
 using Quoll.Cli.Shell;
 using Quoll.Client;
 using Quoll.Interop.Admin;
+using Quoll.Interop.Clients;
 using Quoll.Interop.Ensembles;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
@@ -347,28 +346,5 @@ public sealed class AdvisoryTests : IDisposable
     {
         File.WriteAllText(_files.File(name), text);
         return _files.File(name);
-    }
-
-    /// <summary>Keeps what clients log, at all levels.</summary>
-    private sealed class ClientLog : ILoggerFactory, ILogger
-    {
-        public ConcurrentQueue<string> Lines { get; } = new();
-
-        public bool Has(string text) => Lines.Any(line => line.Contains(text, StringComparison.Ordinal));
-
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public void Log<TState>(
-            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            Lines.Enqueue($"{formatter(state, exception)} {exception}");
-
-        public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
-
-        public void Dispose() => Lines.Clear();
     }
 }

@@ -61,6 +61,47 @@ public sealed class InitEnsembleTests : IAsyncDisposable
         await AssertCannotJoinAsync(leader);
     }
 
+    [Fact]
+    public async Task A_client_that_follows_the_configuration_outlives_the_only_server_that_it_was_given()
+    {
+        await _ensemble.StartAsync("app");
+        var given = _ensemble.Servers[0];
+        using var log = new ClientLog();
+        await using var client = await ZooKeeperClient.ConnectAsync(_ensemble.OptionsOf("app") with
+        {
+            ConnectionString = $"{given.Address}/app",
+            FollowsConfiguration = true,
+            LoggerFactory = log,
+        });
+        var session = client.Session;
+        await given.UntilAsync("the client has read the list", () => log.Has("has updated its server list"));
+
+        given.Kill();
+        await _ensemble.LeaderAsync();
+
+        await client.CreateConfirmedAsync("/moved");
+        Assert.Equal(session, client.Session);
+    }
+
+    [Fact]
+    public async Task A_client_guesses_no_port_after_SetServers_has_named_different_ones()
+    {
+        await _ensemble.StartAsync("app");
+        var first = _ensemble.Servers[0];
+        using var log = new ClientLog();
+        await using var client = new ZooKeeperClient(_ensemble.OptionsOf("app") with
+        {
+            ConnectionString = $"127.0.7.4:{first.Port}",
+            FollowsConfiguration = true,
+            LoggerFactory = log,
+        });
+
+        client.SetServers($"{first.Address},127.0.7.2:{LoopbackPorts.Free()}");
+
+        await first.UntilAsync("the client has read the list", () => log.Has("configuration"));
+        Assert.True(log.Has("lists no client address"), string.Join('\n', log.Lines));
+    }
+
     // Python demands the same since 3.13.
     [Fact]
     public async Task The_certificates_pass_the_strict_verification_of_OpenSSL()
