@@ -10,7 +10,8 @@ namespace Quoll.Simulator;
 /// In some runs, servers sometimes act as Apache's do. A learner omits the mark that it truncates its log exactly. A leader omits
 /// the table of its epochs, or sends a tree to a learner that it would otherwise tell to truncate its log.
 /// The other side must handle both. In a mixed ensemble, a connection lacks all that the <see cref="Make"/> of either
-/// end does not know.
+/// end does not know. Such a leader still counts the answers to its pings, so followers send it no
+/// <see cref="SessionReports"/> unasked.
 /// </summary>
 internal sealed class OtherMakes(Simulation simulation, SimHistorySender sender)
 {

@@ -30,10 +30,14 @@ public sealed class LatePingTests
             await using var observer = await ConnectAsync(ensemble.Servers[2], SessionTimeout);
             var sessions = (follower.Session, observer.Session);
             await using var writer = await ConnectAsync(ensemble.Servers[1], TimeSpan.FromMinutes(1));
+            var (_, arrival) = await observer.ExistsAndWatchAsync("/large", stop);
 
             relays.BytesPerSecond = BytesPerSecond;
             var data = new byte[(int)Transfer.TotalSeconds * BytesPerSecond];
             await writer.CreateAsync("/large", data, cancellationToken: stop);
+
+            // The observer's transfer begins only after the commit.
+            await arrival.Changed.WaitAsync(TimeSpan.FromMinutes(1), stop);
             relays.BytesPerSecond = int.MaxValue;
 
             await follower.SyncAsync(cancellationToken: stop);
