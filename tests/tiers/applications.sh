@@ -21,8 +21,7 @@ fetch_applications() {
 }
 
 build_application_program() {
-  [ -n "${QUOLL:-}" ] ||
-    dotnet publish src/Quoll.Cli --output "$logs/native" --verbosity quiet -p:RunAnalyzers=false
+  [ -n "${QUOLL:-}" ] || publish_native . "$logs/native"
 }
 
 why_no_applications() {

@@ -17,25 +17,14 @@ bench_packages=(
   zookeeper libslf4j-java default-jdk-headless libcurator-recipes-java libzookeeper-mt-dev libzookeeper-st2
 )
 
-# Usage: publish_native CHECKOUT FOLDER
-publish_native() {
-  (cd "$1" && dotnet publish src/Quoll.Cli --output "$2" --verbosity quiet -p:RunAnalyzers=false)
-}
-
-# The release is built for each run, because the counts depend on the SDK.
 compare_with_release() {
-  if [ -z "${QUOLL_RELEASED_PROGRAM:-}" ]; then
-    clone_last_release "$logs/bench-sources" && publish_native "$logs/bench-sources" "$logs/bench-release" || return
-  fi
-  QUOLL=$bench_program bench/count.sh --against "${QUOLL_RELEASED_PROGRAM:-$logs/bench-release/quoll}"
+  build_last_release && QUOLL=$bench_program bench/count.sh --against "${released_program:?}"
 }
 
 # Usage: why_no_bench_step STEP
 why_no_bench_step() {
   case $1 in
-    release)
-      [ -n "${QUOLL_RELEASED_PROGRAM:-}" ] || git cat-file -e "$last_release^{commit}" 2> /dev/null ||
-        echo "this checkout lacks the commit $last_release" ;;
+    release) has_last_release 2> /dev/null || echo "this checkout lacks the commit $last_release" ;;
     clickhouse) command -v npm > /dev/null || echo "this machine lacks npm" ;;
     etcd) command -v etcd > /dev/null || echo "this machine lacks etcd, and micromamba to fetch it" ;;
     conditions) unshare --net true 2> /dev/null || echo "it needs the right to create network namespaces" ;;

@@ -88,18 +88,19 @@ clone_last_release() {
     echo '-property:NuGetAudit=false' > "$1/Directory.Build.rsp"
 }
 
-# Usage: publish_program CHECKOUT FOLDER
-publish_program() {
-  (cd "$1" && dotnet publish src/Quoll.Cli --output "$2" --verbosity quiet -p:Native=false -p:RunAnalyzers=false)
+# Usage: publish_native CHECKOUT FOLDER
+publish_native() {
+  (cd "$1" && dotnet publish src/Quoll.Cli --output "$2" --verbosity quiet -p:RunAnalyzers=false)
 }
 
 released_program=${QUOLL_RELEASED_PROGRAM:-$logs/old/quoll}
 
 has_last_release() { [ -n "${QUOLL_RELEASED_PROGRAM:-}" ] || git cat-file -e "$last_release^{commit}"; }
 
+# All parts of a run share one build. It is not kept for the next run, because the benchmarks' counts depend on the SDK.
 build_last_release() {
   if [ -z "${QUOLL_RELEASED_PROGRAM:-}" ] && [ ! -e "$released_program" ]; then
-    clone_last_release "$logs/release" && publish_program "$logs/release" "$logs/old"
+    clone_last_release "$logs/release" && publish_native "$logs/release" "$logs/old"
   fi
 }
 

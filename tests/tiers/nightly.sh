@@ -97,9 +97,9 @@ test_manual() {
 
 test_upgrade() {
   build_last_release &&
-    publish_program . "$logs/new" &&
+    publish_native . "$logs/native" &&
     unshare --net tests/released/rolling.py --seed "$seed" --logs "$logs/upgrade-servers" \
-      "$released_program" "$logs/new/quoll"
+      "$released_program" "$logs/native/quoll"
 }
 
 run_upgrade() {
@@ -134,7 +134,7 @@ run_models() {
 }
 
 test_clickhouse_undo() {
-  publish_program . "$logs/new" && unshare --net tests/clickhouse/undo.sh "$logs/new/quoll"
+  publish_native . "$logs/native" && unshare --net tests/clickhouse/undo.sh "$logs/native/quoll"
 }
 
 run_clickhouse_undo() {
@@ -159,7 +159,7 @@ run_memory_search() {
     leave_out "the memory search" "  because this machine lacks gcc"
     return
   fi
-  run_part native dotnet publish src/Quoll.Cli --output "$logs/native" --verbosity quiet -p:RunAnalyzers=false
+  run_part native publish_native . "$logs/native"
   for megabytes in 128 512; do
     run_part "memory-$megabytes" search_memory "$megabytes"
     covered "memory search: $(tail -n 1 "$logs/memory-$megabytes.log")"

@@ -33,9 +33,9 @@ build_platform_files() (
 
 build_released_files() {
   # The scripts of a release may need the program under its usual name.
-  local program=${QUOLL_RELEASED_PROGRAM:+$logs/released-program/quoll}
-  [ -z "$program" ] || command install -D "$QUOLL_RELEASED_PROGRAM" "$program" || return
-  clone_last_release "$logs/released-sources" &&
+  local program=$logs/released-program/quoll
+  build_last_release && command install -D "${released_program:?}" "$program" &&
+    clone_last_release "$logs/released-sources" &&
     build_platform_files "$logs/released-sources" "$released_files" "$program"
 }
 
