@@ -100,7 +100,9 @@ has_last_release() { [ -n "${QUOLL_RELEASED_PROGRAM:-}" ] || git cat-file -e "$l
 # All parts of a run share one build. It is not kept for the next run, because the benchmarks' counts depend on the SDK.
 build_last_release() {
   if [ -z "${QUOLL_RELEASED_PROGRAM:-}" ] && [ ! -e "$released_program" ]; then
-    clone_last_release "$logs/release" && publish_native "$logs/release" "$logs/old"
+    # A failed build can leave a program that is not native, so the folder appears only when it is complete.
+    rm -rf "$logs/release" && clone_last_release "$logs/release" &&
+      publish_native "$logs/release" "$logs/release/program" && mv "$logs/release/program" "$logs/old"
   fi
 }
 
