@@ -16,7 +16,13 @@ class Crew:
         self.clients = clients
         self.errors = []
 
+    def sync(self):
+        """In an ensemble, a client may not see the writes of the others until it has synced."""
+        for client in self.clients:
+            client.sync("/")
+
     def run(self, work):
+        self.sync()
         threads = [threading.Thread(target=self._guard, args=(work, rank, client), daemon=True)
                    for rank, client in enumerate(self.clients)]
         for thread in threads:
@@ -27,6 +33,7 @@ class Crew:
                 fail("%s hangs" % work.__name__)
         if self.errors:
             fail("%s: %r" % (work.__name__, self.errors))
+        self.sync()
 
     def _guard(self, work, rank, client):
         try:
@@ -57,6 +64,7 @@ def locks(crew):
     held.acquire()
     waiting = crew.clients[1].Lock("/lock", "second")
     holds(not waiting.acquire(blocking=False), "a second client acquired a held lock")
+    crew.sync()
     equal(["first"], held.contenders(), "contenders")
     held.release()
     holds(waiting.acquire(timeout=PATIENCE), "a released lock could not be acquired")
@@ -164,8 +172,10 @@ def parties(crew):
     members = [client.Party("/party", "guest-%d" % rank) for rank, client in enumerate(crew.clients)]
     for member in members:
         member.join()
+    crew.sync()
     equal(["guest-0", "guest-1", "guest-2"], sorted(zk.Party("/party")), "the guests")
     members[1].leave()
+    crew.sync()
     equal(2, len(zk.Party("/party")), "guests left")
     ok("party")
 
