@@ -289,7 +289,10 @@ internal sealed class TxnApplier(Database database)
     private ErrorCode Delete(ReadOnlySpan<byte> path)
     {
         var parentPath = ZnodePath.Parent(path);
-        var parent = DataTree.IsPlace(path) ? _tree.LastParent.FindParent(parentPath) : 0;
+
+        // Every tree has /zookeeper, and no server logs its deletion.
+        var isDeletable = DataTree.IsPlace(path) && !path.SequenceEqual(Database.ZookeeperPath);
+        var parent = isDeletable ? _tree.LastParent.FindParent(parentPath) : 0;
         if (parent == 0)
             return ErrorCode.NoNode;
         var stat = _tree.PersistedStatOf(parent);

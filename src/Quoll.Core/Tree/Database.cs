@@ -10,6 +10,7 @@ namespace Quoll.Core.Tree;
 /// </summary>
 internal sealed class Database
 {
+    public static ReadOnlySpan<byte> ZookeeperPath => "/zookeeper"u8;
     public static ReadOnlySpan<byte> ConfigPath => "/zookeeper/config"u8;
     private const int RoomForLocks = 1 << 20;
     private const int DigestHistoryInterval = 128;
@@ -154,13 +155,14 @@ internal sealed class Database
 
     private void AddInitialZnodes()
     {
-        var zookeeper = Add(DataTree.Root, "/zookeeper"u8, AclTable.OpenToAll, default);
+        var zookeeper = Add(DataTree.Root, ZookeeperPath, AclTable.OpenToAll, default);
         Add(zookeeper, "/zookeeper/quota"u8, AclTable.OpenToAll, default);
         AddConfig();
     }
 
     private int AddConfig() => Add(
-        Tree.Find("/zookeeper"u8), ConfigPath, Tree.Acls.Intern(ReadOnlyToAll), default(StatPersisted) with { Aversion = -1 });
+        Tree.Find(ZookeeperPath), ConfigPath, Tree.Acls.Intern(ReadOnlyToAll),
+        default(StatPersisted) with { Aversion = -1 });
 
     private int Add(int parent, ReadOnlySpan<byte> path, int acl, StatPersisted stat) =>
         Tree.Add(parent, path, default, dataIsNull: false, acl, stat);

@@ -47,11 +47,15 @@ internal sealed class SnapshotLoader(Database database, Zxid zxid) : ISnapshotHa
             OnWrite(new Zxid(stat.Mzxid));
         if (stat.Aversion > 0)
             database.AclChanges.AddFromSnapshot(path.Span);
+        if (stat.EphemeralOwner != 0 && (path.Length == 0 || path.Span.SequenceEqual(Database.ZookeeperPath)))
+        {
+            var name = path.Length == 0 ? "the root znode" : path.ToString();
+            throw new InvalidSnapshotException(
+                $"{name} is marked as ephemeral, with the owner 0x{stat.EphemeralOwner:x}");
+        }
+
         if (path.Length == 0)
         {
-            if (stat.EphemeralOwner != 0)
-                throw new InvalidSnapshotException(
-                    $"the root znode is marked as ephemeral, with the owner 0x{stat.EphemeralOwner:x}");
             tree.SetRoot(data.Span, data.IsNull, ListOf(aclKey), stat);
             return;
         }

@@ -26,6 +26,13 @@ public class UnlikelyFilesTests
         { "IsPlace", Txns.Create(2, "/a/", -1) },
     };
 
+    public static TheoryData<byte[]> DeletesOfZookeeper =>
+    [
+        Txns.Delete(1, "/zookeeper"),
+        Txns.Multi(1, Txns.Delete(1, "/zookeeper")),
+        Txns.CloseSession(1, 9, "/zookeeper"),
+    ];
+
     [Theory]
     [MemberData(nameof(Unreadable))]
     public void An_impossible_transaction_prevents_the_start_and_is_reported_with_file_and_offset(string why, byte[] txn)
@@ -52,6 +59,17 @@ public class UnlikelyFilesTests
         Assert.NotNull(RecoveredDirectory.From(_disk).Znode("/a"));
     }
 
+    // A load of the next snapshot would create it again, with another digest.
+    [Theory]
+    [MemberData(nameof(DeletesOfZookeeper))]
+    public void A_logged_delete_of_the_built_in_znodes_parent_deletes_nothing(byte[] txn)
+    {
+        new SnapshotBuilder(0).Write(_disk);
+        LogFiles.Write(_disk, LogFiles.Unpadded, txn);
+
+        Assert.NotNull(RecoveredDirectory.From(_disk).Znode("/zookeeper/quota"));
+    }
+
     [Theory]
     [InlineData("a")]
     [InlineData("//")]
@@ -68,10 +86,12 @@ public class UnlikelyFilesTests
     public void A_snapshot_with_a_duplicate_acl_is_not_used() =>
         AssertRefused(new SnapshotBuilder(5).Acl(7, Txns.Open).Acl(7, Txns.Open), "7 occurs twice");
 
-    // The end of the session would try to delete the root, again and again.
-    [Fact]
-    public void A_snapshot_in_which_a_session_owns_the_root_is_not_used() =>
-        AssertRefused(new SnapshotBuilder(5).Session(9).Znode("", owner: 9), "owner 0x9");
+    // The end of the session would try to delete the znode, again and again.
+    [Theory]
+    [InlineData("")]
+    [InlineData("/zookeeper")]
+    public void A_snapshot_in_which_a_session_owns_a_permanent_znode_is_not_used(string path) =>
+        AssertRefused(new SnapshotBuilder(5).Session(9).Znode(path, owner: 9), "owner 0x9");
 
     // The ACL that replaced the unknown one belonged only to the first znode, and was removed with it.
     [Fact]
