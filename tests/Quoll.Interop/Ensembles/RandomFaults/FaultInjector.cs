@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Quoll.Interop.Embedded;
 using Quoll.Interop.Exchange;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
@@ -82,6 +83,9 @@ internal sealed class FaultInjector(EnsembleRun ensemble, Lan lan, FaultyDisk[] 
 
     private static async Task<ActiveFault> StopAsync(ServerProcess server)
     {
+        // An embedded server can serve before its host has started, and .NET fails a start that SIGTERM interrupts.
+        if (server.Place.Program == Application.Program)
+            await server.TryCallAsync("/ready");
         var code = await server.StopAsync();
         Assert.True(code == (server.Kind == ServerKind.Quoll ? 0 : JavaAfterSigterm), $"a stop ended with {code}");
         return new ActiveFault(hasEffect: true, server.Begin);
