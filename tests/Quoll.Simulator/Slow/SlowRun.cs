@@ -25,6 +25,9 @@ public sealed class SlowRun
     /// <summary>The readers that must keep their sessions in this round, with those sessions.</summary>
     private List<(SteadyClient Reader, long Session)> _protected = [];
 
+    /// <summary>The time (ms) by which the longest lease of this run has exceeded the default.</summary>
+    private int _addedLease;
+
     /// <param name="seed">The source of all randomness.</param>
     /// <param name="only">The hardship of all rounds; null for any.</param>
     /// <param name="isMixed">Some servers are of another <see cref="Make"/>.</param>
@@ -110,7 +113,7 @@ public sealed class SlowRun
         Hardship.Backlog => _ => ExceedBacklog(),
         Hardship.StalledDisk => StallDisk,
         Hardship.DiskBacklog => ExceedDiskBacklog,
-        Hardship.FrozenClients => _ => _silent.Freeze(),
+        Hardship.FrozenClients => _ => FreezeClients(),
         Hardship.LongReply => _ => _silent.ReadSlowly(),
         _ => _ => HarmLinks(),
     };
@@ -203,8 +206,22 @@ public sealed class SlowRun
         _world.Require(leader.Tenure == tenure, "slow disks cause an election");
     }
 
+    // A new leader waits for one lease before it starts any timeout. Settling covers only the default lease.
+    private void AwaitEarlierLeases()
+    {
+        if (_addedLease > 0)
+            _world.RunUndisturbed(_addedLease);
+    }
+
+    private void FreezeClients()
+    {
+        AwaitEarlierLeases();
+        _silent.Freeze();
+    }
+
     private void StallDisk(SimServer leader)
     {
+        AwaitEarlierLeases();
         var learner = _simulation.AnyOf([.. Servers.Except([leader])]);
         _world.MoveBulkWriter(leader);
         _silent.FreezeIdleClient(learner);
@@ -273,6 +290,7 @@ public sealed class SlowRun
     {
         var (leaderTimeout, maxTicks) = (_simulation.AnyOf([900, 900, 2_000, 5_000]), _simulation.AnyOf([2, 5, 20]));
         _simulation.Say($"leaderTimeout becomes {leaderTimeout}, and maxSessionTimeout {maxTicks * TickTime}");
+        _addedLease = Math.Max(_addedLease, 2 * (leaderTimeout - Core.ProtocolDefaults.LeaderTimeout));
         var order = Servers.OrderBy(server => server == leader).ThenBy(_ => _simulation.Random.Next()).ToList();
         foreach (var server in order.Take(_simulation.Chance(0.7) ? order.Count : 2))
         {

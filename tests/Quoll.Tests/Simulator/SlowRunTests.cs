@@ -22,6 +22,16 @@ public sealed class SlowRunTests
     public void A_stalled_disk_costs_no_session_without_the_second_connection(int seed) =>
         Assert.Empty(new SlowRun(seed, Hardship.StalledDisk, isMixed: true).Run(rounds: 1));
 
+    // The second round raises leaderTimeout to 5 s, and changes the leader.
+    [Fact]
+    public void A_stopped_client_expires_in_time_once_a_new_leader_has_waited_for_a_long_lease()
+    {
+        var run = new SlowRun(1798878580);
+
+        Assert.Empty(run.Run(rounds: 3));
+        Assert.Equal([Hardship.SlowDisks, Hardship.Restarts, Hardship.StalledDisk], run.Met);
+    }
+
     // Seed 4 has observers of followers, and seed 10 has a small limit for outstanding bytes.
     [Theory]
     [MemberData(nameof(Hardships))]
