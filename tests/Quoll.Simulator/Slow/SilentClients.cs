@@ -22,7 +22,12 @@ internal sealed class SilentClients(Simulation simulation, SlowWorld world)
     private string _path = "";
 
     /// <summary>In milliseconds. A deadline is rounded up to a tick.</summary>
-    public int TimeToExpire => QuietClient.Timeout + simulation.Servers[0].Options.TickTime + Transit;
+    public int TimeToExpire => QuietClient.Timeout + simulation.Servers[0].Options.TickTime + Transit + LaterPings;
+
+    // A report waits for a PING at each of two hops, and so does the proof that no later one exists. There are five
+    // PINGs in leaderTimeout, and Transit covers only those of its default.
+    private int LaterPings => 4 * Math.Max(
+        0, (simulation.Servers.Max(server => server.Options.LeaderTimeout) - Core.ProtocolDefaults.LeaderTimeout) / 5);
 
     // With a long path, a few watchers and changes exceed the share that a connection may send at once.
     private string Watched => (_path + "/").PadRight(1_000, 'w');
