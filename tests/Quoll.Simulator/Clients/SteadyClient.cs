@@ -13,13 +13,15 @@ namespace Quoll.Simulator.Clients;
 internal sealed class SteadyClient(Simulation simulation, int timeout, SimServer? home) : ResumingClient
 {
     private readonly int _askedTimeout = timeout;
-    private int _timeout = timeout;
     private int _next = simulation.Random.Next(simulation.Servers.Count);
     private long? _sentAt;
     private long _readAt;
     private int _xid;
 
     public SimServer? Home => home;
+
+    /// <summary>The session timeout (ms).</summary>
+    public int Timeout { get; private set; } = timeout;
 
     /// <summary>The znode whose existence the client reads.</summary>
     public string Path { get; init; } = "/";
@@ -33,7 +35,7 @@ internal sealed class SteadyClient(Simulation simulation, int timeout, SimServer
     public long Waits => (simulation.Now - _sentAt ?? 0) / 1000;
 
     private bool HasTimedOut =>
-        Open is null ? Waits > _timeout / 3 : (simulation.Now - ServedAt) / 1000 > _timeout * 2 / 3;
+        Open is null ? Waits > Timeout / 3 : (simulation.Now - ServedAt) / 1000 > Timeout * 2 / 3;
 
     public void Begin()
     {
@@ -47,13 +49,13 @@ internal sealed class SteadyClient(Simulation simulation, int timeout, SimServer
     }
 
     public override string ToString() =>
-        $"session 0x{Session:x} ({_timeout} ms, knows {(home is null ? "all" : $"only {home.Id}")})";
+        $"session 0x{Session:x} ({Timeout} ms, knows {(home is null ? "all" : $"only {home.Id}")})";
 
     protected override void OnConnected(ConnectResponse response)
     {
         if (response.Timeout <= 0)
             return;
-        (_timeout, ServedAt) = (response.Timeout, _sentAt!.Value);
+        (Timeout, ServedAt) = (response.Timeout, _sentAt!.Value);
         simulation.Say($"{this} is connected to {Open!.Server}");
         Read();
     }

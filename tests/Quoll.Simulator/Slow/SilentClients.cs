@@ -24,10 +24,8 @@ internal sealed class SilentClients(Simulation simulation, SlowWorld world)
     /// <summary>In milliseconds. A deadline is rounded up to a tick.</summary>
     public int TimeToExpire => QuietClient.Timeout + simulation.Servers[0].Options.TickTime + Transit + LaterPings;
 
-    // A report waits for a PING at each of two hops, and so does the proof that no later one exists. There are five
-    // PINGs in leaderTimeout, and Transit covers only those of its default.
-    private int LaterPings => 4 * Math.Max(
-        0, (simulation.Servers.Max(server => server.Options.LeaderTimeout) - Core.ProtocolDefaults.LeaderTimeout) / 5);
+    // A report waits for a PING at each hop to the leader, and so does the proof that no later report exists.
+    private int LaterPings => 2 * simulation.Servers.Max(server => LaterPingsOn(simulation.Neighbours.PathOf(server)));
 
     // With a long path, a few watchers and changes exceed the share that a connection may send at once.
     private string Watched => (_path + "/").PadRight(1_000, 'w');
@@ -65,6 +63,10 @@ internal sealed class SilentClients(Simulation simulation, SlowWorld world)
 
     /// <summary>Connects a client that does nothing, and stops it.</summary>
     public void FreezeIdleClient(SimServer server) => Freeze(Connect(server, 1, LargeSocket)[0], "while it was idle");
+
+    // The leader sends five PINGs in its leaderTimeout, and Transit covers only the interval of the default.
+    private static int LaterPingsOn(List<SimServer> path) =>
+        (path.Count - 1) * Math.Max(0, (path[^1].Options.LeaderTimeout - Core.ProtocolDefaults.LeaderTimeout) / 5);
 
     private List<QuietClient> Begin(SimServer server, bool hasEvents)
     {

@@ -11,6 +11,7 @@ public sealed class SlowRun
     private const int Rounds = 4;
     private const int TickTime = 2_000;
     private const int SyncTime = 5 * TickTime;
+    private const int DefaultLease = 2 * Core.ProtocolDefaults.LeaderTimeout;
 
     /// <summary>In microseconds: a round trip of 260 ms.</summary>
     private const int FarDelay = 130_000;
@@ -25,8 +26,8 @@ public sealed class SlowRun
     /// <summary>The readers that must keep their sessions in this round, with those sessions.</summary>
     private List<(SteadyClient Reader, long Session)> _protected = [];
 
-    /// <summary>The time (ms) by which the longest lease of this run has exceeded the default.</summary>
-    private int _addedLease;
+    /// <summary>The longest lease (ms) of this run. A new leader may wait for it even after it was lowered.</summary>
+    private int _longestLease = DefaultLease;
 
     /// <param name="seed">The source of all randomness.</param>
     /// <param name="only">The hardship of all rounds; null for any.</param>
@@ -67,8 +68,6 @@ public sealed class SlowRun
 
     private IReadOnlyList<SimServer> Servers => _simulation.Servers;
 
-    private int LongestLease => 2 * Servers.Max(server => server.Options.LeaderTimeout);
-
     /// <summary>The hardships that a run draws from.</summary>
     public static IReadOnlyList<Hardship> HardshipsOf(bool isMixed) => isMixed
         ?
@@ -79,17 +78,23 @@ public sealed class SlowRun
         : Enum.GetValues<Hardship>();
 
     /// <summary>Returns the violations.</summary>
-    public IReadOnlyList<string> Run(int rounds = Rounds)
+    public IReadOnlyList<string> Run(int rounds = Rounds) =>
+        Run(Enumerable.Range(0, rounds).Select(_ => _simulation.AnyOf(_hardships)));
+
+    /// <summary>Runs one round for each of the given hardships, and returns the violations.</summary>
+    public IReadOnlyList<string> Run(IEnumerable<Hardship> hardships)
     {
         _world.Begin();
         var leader = _world.Settle();
-        while (leader is not null && Met.Count < rounds)
+        foreach (var hardship in hardships)
         {
-            Met = [.. Met, _simulation.AnyOf(_hardships)];
-            _simulation.Say($"round {Met.Count}: {Met[^1]} under leader {leader.Id}");
+            if (leader is null)
+                break;
+            Met = [.. Met, hardship];
+            _simulation.Say($"round {Met.Count}: {hardship} under leader {leader.Id}");
             _protected = _world.Readers.ConvertAll(reader => (reader, reader.Session));
             Place(_simulation.AnyOf(Servers), _simulation.AnyOf([0, 50_000, FarDelay]), _simulation.AnyOf([0, 20_000]));
-            RoundOf(Met[^1])(leader);
+            RoundOf(hardship)(leader);
             leader = _world.Settle();
             foreach (var (reader, session) in _protected)
                 _world.Require(reader.Session == session, $"0x{session:x} of a healthy client expired; now {reader}");
@@ -136,7 +141,7 @@ public sealed class SlowRun
 
         // Without the second connection, the last report of a session may wait behind a burst.
         var lateReport = _simulation.Neighbours.LacksSecondConnection(learner) ? SyncTime : 0;
-        for (var left = DyingClient.Timeout + TickTime + (2 * LongestLease) + lateReport; left > 0;)
+        for (var left = DyingClient.Timeout + TickTime + (2 * _longestLease) + lateReport; left > 0;)
         {
             var time = WriteBurst(rate) + 500;
             _world.RunUndisturbed(time);
@@ -209,8 +214,8 @@ public sealed class SlowRun
     // A new leader waits for one lease before it starts any timeout. Settling covers only the default lease.
     private void AwaitEarlierLeases()
     {
-        if (_addedLease > 0)
-            _world.RunUndisturbed(_addedLease);
+        if (_longestLease > DefaultLease)
+            _world.RunUndisturbed(_longestLease - DefaultLease);
     }
 
     private void FreezeClients()
@@ -282,7 +287,7 @@ public sealed class SlowRun
 
         foreach (var server in Servers)
             server.Cost.Slowness = 25;
-        _world.RunUndisturbed(DyingClient.Timeout + TickTime + LongestLease + SyncTime);
+        _world.RunUndisturbed(DyingClient.Timeout + TickTime + _longestLease + SyncTime);
         _world.Require(HaveEnded(dead), "the sessions of dead clients do not end");
     }
 
@@ -290,7 +295,7 @@ public sealed class SlowRun
     {
         var (leaderTimeout, maxTicks) = (_simulation.AnyOf([900, 900, 2_000, 5_000]), _simulation.AnyOf([2, 5, 20]));
         _simulation.Say($"leaderTimeout becomes {leaderTimeout}, and maxSessionTimeout {maxTicks * TickTime}");
-        _addedLease = Math.Max(_addedLease, 2 * (leaderTimeout - Core.ProtocolDefaults.LeaderTimeout));
+        _longestLease = Math.Max(_longestLease, 2 * leaderTimeout);
         var order = Servers.OrderBy(server => server == leader).ThenBy(_ => _simulation.Random.Next()).ToList();
         foreach (var server in order.Take(_simulation.Chance(0.7) ? order.Count : 2))
         {
@@ -313,13 +318,18 @@ public sealed class SlowRun
         _world.RunUndisturbed(_simulation.Random.Next(1_000, 2_000));
 
         // A connection that was replaced before the stop ends with any role (docs/internals/zab.md).
-        var before = _world.Readers.FindAll(reader => reader.Open is not { IsReplaced: true })
+        var before = _world.Readers.FindAll(reader => reader.Open is not { IsReplaced: true } && CanBeHeld(reader))
             .ConvertAll(reader => (reader, reader.Open));
         Stop(leader);
         _simulation.Run(4_000);
         foreach (var (reader, connection) in before.Where(each => each.Open?.Server != leader.Id))
             _world.Require(reader.Open == connection, $"an orderly stop disconnects {reader} at {connection?.Server}");
     }
+
+    // An observer behind a follower may get its next lease only with the new leader's second PING, of which there are
+    // ten in a lease. It holds a connection for a quarter of the session timeout.
+    private bool CanBeHeld(SteadyClient reader) => _longestLease / 10 < reader.Timeout / 4
+        || reader.Open is not { } open || _simulation.Neighbours.PathOf(_simulation.ServerOf(open.Server)).Count < 3;
 
     private void PauseNeededFollower(SimServer leader)
     {

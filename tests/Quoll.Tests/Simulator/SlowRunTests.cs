@@ -32,6 +32,13 @@ public sealed class SlowRunTests
         Assert.Equal([Hardship.SlowDisks, Hardship.Restarts, Hardship.StalledDisk], run.Met);
     }
 
+    // Each seed raises leaderTimeout to 5 s, and has an observer behind a follower.
+    [Theory]
+    [InlineData(1136, Hardship.StalledDisk)]
+    [InlineData(7156, Hardship.Stop)]
+    public void Slower_pings_delay_an_observer_by_no_more_than_their_interval(int seed, Hardship hardship) =>
+        Assert.Empty(new SlowRun(seed).Run([Hardship.Restarts, hardship]));
+
     // Seed 4 has observers of followers, and seed 10 has a small limit for outstanding bytes.
     [Theory]
     [MemberData(nameof(Hardships))]
