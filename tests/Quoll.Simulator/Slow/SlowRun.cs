@@ -26,8 +26,8 @@ public sealed class SlowRun
     /// <summary>The readers that must keep their sessions in this round, with those sessions.</summary>
     private List<(SteadyClient Reader, long Session)> _protected = [];
 
-    /// <summary>The longest lease (ms) of this run. A new leader may wait for it even after it was lowered.</summary>
-    private int _longestLease = DefaultLease;
+    /// <summary>The longest lease (ms) of earlier settings. A new leader may still wait for it.</summary>
+    private int _earlierLease;
 
     /// <param name="seed">The source of all randomness.</param>
     /// <param name="only">The hardship of all rounds; null for any.</param>
@@ -67,6 +67,10 @@ public sealed class SlowRun
     public IReadOnlyList<Hardship> Met { get; private set; } = [];
 
     private IReadOnlyList<SimServer> Servers => _simulation.Servers;
+
+    private int PresentLease => 2 * Servers.Max(server => server.Options.LeaderTimeout);
+
+    private int LongestLease => Math.Max(PresentLease, _earlierLease);
 
     /// <summary>The hardships that a run draws from.</summary>
     public static IReadOnlyList<Hardship> HardshipsOf(bool isMixed) => isMixed
@@ -141,7 +145,7 @@ public sealed class SlowRun
 
         // Without the second connection, the last report of a session may wait behind a burst.
         var lateReport = _simulation.Neighbours.LacksSecondConnection(learner) ? SyncTime : 0;
-        for (var left = DyingClient.Timeout + TickTime + (2 * _longestLease) + lateReport; left > 0;)
+        for (var left = DyingClient.Timeout + TickTime + PresentLease + LongestLease + lateReport; left > 0;)
         {
             var time = WriteBurst(rate) + 500;
             _world.RunUndisturbed(time);
@@ -214,8 +218,8 @@ public sealed class SlowRun
     // A new leader waits for one lease before it starts any timeout. Settling covers only the default lease.
     private void AwaitEarlierLeases()
     {
-        if (_longestLease > DefaultLease)
-            _world.RunUndisturbed(_longestLease - DefaultLease);
+        if (LongestLease > DefaultLease)
+            _world.RunUndisturbed(LongestLease - DefaultLease);
     }
 
     private void FreezeClients()
@@ -287,7 +291,7 @@ public sealed class SlowRun
 
         foreach (var server in Servers)
             server.Cost.Slowness = 25;
-        _world.RunUndisturbed(DyingClient.Timeout + TickTime + _longestLease + SyncTime);
+        _world.RunUndisturbed(DyingClient.Timeout + TickTime + LongestLease + SyncTime);
         _world.Require(HaveEnded(dead), "the sessions of dead clients do not end");
     }
 
@@ -295,7 +299,7 @@ public sealed class SlowRun
     {
         var (leaderTimeout, maxTicks) = (_simulation.AnyOf([900, 900, 2_000, 5_000]), _simulation.AnyOf([2, 5, 20]));
         _simulation.Say($"leaderTimeout becomes {leaderTimeout}, and maxSessionTimeout {maxTicks * TickTime}");
-        _longestLease = Math.Max(_longestLease, 2 * leaderTimeout);
+        _earlierLease = LongestLease;
         var order = Servers.OrderBy(server => server == leader).ThenBy(_ => _simulation.Random.Next()).ToList();
         foreach (var server in order.Take(_simulation.Chance(0.7) ? order.Count : 2))
         {
@@ -326,9 +330,9 @@ public sealed class SlowRun
             _world.Require(reader.Open == connection, $"an orderly stop disconnects {reader} at {connection?.Server}");
     }
 
-    // An observer behind a follower may get its next lease only with the new leader's second PING, of which there are
+    // An observer behind a follower may get its next lease only with the follower's next PING, of which there are
     // ten in a lease. It holds a connection for a quarter of the session timeout.
-    private bool CanBeHeld(SteadyClient reader) => _longestLease / 10 < reader.Timeout / 4
+    private bool CanBeHeld(SteadyClient reader) => PresentLease / 10 < reader.Timeout / 4
         || reader.Open is not { } open || _simulation.Neighbours.PathOf(_simulation.ServerOf(open.Server)).Count < 3;
 
     private void PauseNeededFollower(SimServer leader)
