@@ -276,10 +276,13 @@ scenario_secure_ensemble() {
   scene_checklist
   start_realm
   sed s/127.0.0.1/zk1/ krb5.conf > /etc/krb5.conf
+  # All keys come first: ktadd replaces the key of addprinc, for which a restarted server might already hold a ticket.
+  for host in zk1 zk2 zk3; do
+    kadmin.local addprinc -randkey "zookeeper/$host.example.com"
+    kadmin.local ktadd -k "/machines/$host/etc/quoll/zookeeper.keytab" "zookeeper/$host.example.com"
+  done
   for host in zk1 zk2 zk3; do
     local folder=/machines/$host/etc/quoll
-    kadmin.local addprinc -randkey "zookeeper/$host.example.com"
-    kadmin.local ktadd -k "$folder/zookeeper.keytab" "zookeeper/$host.example.com"
     chown quoll "$folder/zookeeper.keytab"
     for section in Server QuorumServer QuorumLearner; do
       sample security zookeeper.keytab | sed "s/^Server/$section/; s/zk1/$host/"
