@@ -38,4 +38,8 @@ internal static partial class ClientLogMessages
         "The client has had no connection for {Seconds} s, and keeps trying. Check the connection string, and that the "
         + "servers run. Last attempt: {Attempt}")]
     public static partial void NoConnection(this ILogger logger, long seconds, string attempt);
+
+    [LoggerMessage(EventId = 10,
+        Message = "The client cannot reach {Server}, and leaves it out of its server list until it can: {Why}")]
+    public static partial void MemberNotReached(this ILogger logger, LogLevel level, ServerAddress server, string why);
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Microsoft.Extensions.Logging;
 
 namespace Quoll.Client.Session;
 
@@ -7,6 +8,8 @@ internal sealed class ConfigFollower(ZooKeeperClient client, SessionHost host) :
 {
     /// <summary>The pause after a server has refused to show the configuration.</summary>
     private static readonly TimeSpan AfterRefusal = TimeSpan.FromMinutes(1);
+
+    private ServerAddress[] _followed = [];
 
     private bool IsOver => client.State.State is ConnectionState.Closed or ConnectionState.AuthenticationFailed;
 
@@ -19,7 +22,7 @@ internal sealed class ConfigFollower(ZooKeeperClient client, SessionHost host) :
             try
             {
                 var (config, watch) = await client.GetConfigAndWatchAsync().ConfigureAwait(false);
-                Use(Encoding.UTF8.GetString(config.Data));
+                await UseAsync(Encoding.UTF8.GetString(config.Data), watch.Changed).ConfigureAwait(false);
                 await watch.Changed.ConfigureAwait(false);
             }
             catch (ZooKeeperException e) when (!IsOver)
@@ -35,7 +38,7 @@ internal sealed class ConfigFollower(ZooKeeperClient client, SessionHost host) :
         }
     }
 
-    private void Use(string text)
+    private async Task UseAsync(string text, Task changed)
     {
         ServerAddress[] servers;
         try
@@ -55,6 +58,71 @@ internal sealed class ConfigFollower(ZooKeeperClient client, SessionHost host) :
             return;
         }
 
+        var unknown = servers.Except(host.GivenServers).Except(_followed).ToList();
+        if (MemberLines.LackClientPorts(text) && unknown.Count > 0)
+            await FollowReachableAsync(servers, unknown, changed).ConfigureAwait(false);
+        else
+            Follow(servers);
+    }
+
+    // A firewall may block a guessed address, and the wait for it could cost the client its lease. So the client uses
+    // such an address only after it has reached it. It keeps trying the others, because their servers may be down.
+    private async Task FollowReachableAsync(ServerAddress[] servers, List<ServerAddress> guessed, Task changed)
+    {
+        var (given, options) = (host.GivenServers, client.Options);
+        var share = (host.Session?.Timeout ?? options.SessionTimeout) / servers.Length;
+        var limit = Lifetime.Earlier(share, options.ConnectTimeout);
+        for (var level = LogLevel.Warning; Applies(); level = LogLevel.Debug)
+        {
+            var probes = await Task.WhenAll(guessed.Select(server => ProbeAsync(server, limit))).ConfigureAwait(false);
+            if (!Applies())
+                return;
+            foreach (var (server, failure) in probes)
+            {
+                if (failure is null)
+                    guessed.Remove(server);
+                else
+                    client.Logger.MemberNotReached(level, server, failure);
+            }
+
+            var hasLostMembers = _followed.Except(servers).Any();
+            var usable = servers.Except(guessed).ToArray();
+            if (usable.Length > 0 && (guessed.Count < probes.Length || hasLostMembers))
+                Follow(usable);
+            if (guessed.Count == 0)
+                return;
+            await Task.WhenAny(changed, Task.Delay(share, options.TimeProvider)).ConfigureAwait(false);
+        }
+
+        // The list of SetServers stays until the next change of the configuration.
+        bool Applies() => !changed.IsCompleted && !IsOver && host.GivenServers == given;
+    }
+
+    /// <summary>Sends <c>srvr</c>, which every server allows, and waits until it closes the connection.</summary>
+    private async Task<(ServerAddress Server, string? Failure)> ProbeAsync(ServerAddress server, TimeSpan limit)
+    {
+        using var timeout = new CancellationTokenSource(limit, client.Options.TimeProvider);
+        try
+        {
+            var stream = await Connection.DialAsync(client.Options, server, timeout.Token).ConfigureAwait(false);
+            await using var _ = stream.ConfigureAwait(false);
+
+            // With TLS 1.3, the server finishes the handshake last. It could count an immediate close as a failure.
+            await stream.WriteAsync("srvr"u8.ToArray(), timeout.Token).ConfigureAwait(false);
+            await stream.CopyToAsync(Stream.Null, timeout.Token).ConfigureAwait(false);
+            return (server, null);
+        }
+#pragma warning disable CA1031 // DNS, sockets, TLS or the program's own code may fail.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            return (server, timeout.IsCancellationRequested ? "the server did not answer in time" : e.Message);
+        }
+    }
+
+    private void Follow(ServerAddress[] servers)
+    {
+        _followed = servers;
         client.Logger.ServersFollowed(string.Join(',', servers.AsEnumerable()));
         host.Report(machine => machine.Follow(servers, new Departure(host, machine.Connection)));
     }

@@ -15,14 +15,12 @@ internal static class MemberLines
     public static ServerAddress[] AddressesIn(
         string text, bool isTls, ServerAddress current, IEnumerable<ServerAddress> given)
     {
-        var members = text.Split('\n', StringSplitOptions.TrimEntries)
-            .Where(line => line.StartsWith("server.", StringComparison.Ordinal))
-            .Select(line => line[(line.IndexOf('=', StringComparison.Ordinal) + 1)..].Split(';'))
+        var members = PartsOfLines(text)
             .Select(parts => (Parts: parts, Plain: AddressIn(parts, 1), Secure: isTls ? AddressIn(parts, 2) : null))
             .ToList();
 
         // In the files of quoll init, no line has a port for clients. Each server has its own host, and the same port.
-        if (isTls && members.TrueForAll(member => member.Parts.Length == 1))
+        if (isTls && LackClientPorts(text))
         {
             var all = members.ConvertAll(member => AddressIn([member.Parts[0], $"{current.Port}"], 1)!);
             var fits = all.Contains(current) && all.Distinct().Count() == all.Count
@@ -41,6 +39,13 @@ internal static class MemberLines
         ServerAddress? WithPort(ServerAddress? plain) =>
             keepsPort && plain is not null ? plain with { Port = current.Port } : plain;
     }
+
+    /// <summary>True if no line has a port for clients, so that <see cref="AddressesIn"/> can only guess.</summary>
+    public static bool LackClientPorts(string text) => PartsOfLines(text).All(parts => parts.Length == 1);
+
+    private static IEnumerable<string[]> PartsOfLines(string text) => text.Split('\n', StringSplitOptions.TrimEntries)
+        .Where(line => line.StartsWith("server.", StringComparison.Ordinal))
+        .Select(line => line[(line.IndexOf('=', StringComparison.Ordinal) + 1)..].Split(';'));
 
     private static ServerAddress? AddressIn(string[] parts, int place)
     {

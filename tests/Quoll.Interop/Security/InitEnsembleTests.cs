@@ -83,6 +83,33 @@ public sealed class InitEnsembleTests : IAsyncDisposable
         Assert.Equal(session, client.Session);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_client_uses_a_guessed_address_only_after_it_has_reached_it(bool isSilent)
+    {
+        await _ensemble.StartAsync("app");
+        var leader = await _ensemble.LeaderAsync();
+        var absent = _ensemble.Servers.First(server => server != leader);
+        var present = string.Join(',', _ensemble.Servers.Except([absent]).Select(server => server.Address));
+        (Action Leave, Action Return) steps = isSilent ? (absent.Suspend, absent.Resume) : (absent.Kill, absent.Begin);
+        steps.Leave();
+        using var log = new ClientLog();
+        await using var client = await ZooKeeperClient.ConnectAsync(_ensemble.OptionsOf("app") with
+        {
+            ConnectionString = leader.Address,
+            FollowsConfiguration = true,
+            LoggerFactory = log,
+        });
+
+        await leader.UntilAsync("the client has read the list", () => log.Has("has updated its server list"));
+        Assert.True(log.Has($"configuration: {present} "), string.Join('\n', log.Lines));
+        Assert.True(log.Has($"cannot reach {absent.Address}"), string.Join('\n', log.Lines));
+
+        steps.Return();
+        await leader.UntilAsync("the client has all servers", () => log.Has($"configuration: {_ensemble.Addresses} "));
+    }
+
     [Fact]
     public async Task A_client_guesses_no_port_after_SetServers_has_named_different_ones()
     {
