@@ -175,6 +175,22 @@ public sealed class LeaseTests
     }
 
     [Fact]
+    public void A_later_leader_does_not_wait_for_a_longer_lease_that_has_ended()
+    {
+        using var ensemble = KeepingEnsemble.Serves(
+            options => options with { SyncLimit = 15, LeaderTimeout = options.ServerId == 3 ? 10_000 : 900 });
+        KeepingEnsemble.HandOver(ensemble, from: 3, to: 2);
+        ensemble.Run(25_000);
+        var client = Connect(ensemble, 1);
+
+        KeepingEnsemble.HandOver(ensemble, from: 2, to: 1);
+        Assert.True(ensemble[1].Peer.HasSession(client.SessionId));
+        ensemble.Run(Lease + (2 * SessionTimeout));
+
+        Assert.False(ensemble[1].Peer.HasSession(client.SessionId));
+    }
+
+    [Fact]
     public void A_follower_that_stood_still_answers_no_read_before_its_lease_is_renewed_and_keeps_its_client()
     {
         using var ensemble = Serves();
