@@ -102,11 +102,27 @@ internal sealed class RecordsTarget : IFuzzTarget
     private static string Text(ReadOnlySpan<byte> bytes)
     {
         var echoed = new JuteBytes(bytes).AsEchoed().ToArray()!;
-        BrokenPromiseException.Unless(Utf8.IsValid(echoed), "echoed text is UTF-8");
         var text = JavaText.Decode(bytes);
+        BrokenPromiseException.Unless(IsCesu8Of(text, echoed), "echoed text is the decoded text in CESU-8");
         BrokenPromiseException.Unless(JavaText.Decode(Encoding.UTF8.GetBytes(text)) == text, "text is the same once it is UTF-8");
         _ = JavaText.Encode(text);
         return Utf8.IsValid(bytes) ? "text" : "text mended";
+    }
+
+    // Jute writes CESU-8, which is UTF-8 except that a character above U+FFFF becomes two surrogates of three bytes.
+    private static bool IsCesu8Of(string text, ReadOnlySpan<byte> bytes)
+    {
+        foreach (var unit in text)
+        {
+            var expected = char.IsSurrogate(unit)
+                ? [0xED, (byte)(0xA0 + ((unit - 0xD800) / 64)), (byte)(0x80 + (unit % 64))]
+                : Encoding.UTF8.GetBytes([unit]);
+            if (!bytes.StartsWith(expected))
+                return false;
+            bytes = bytes[expected.Length..];
+        }
+
+        return bytes.IsEmpty;
     }
 
     private static string Quota(ReadOnlySpan<byte> bytes)
