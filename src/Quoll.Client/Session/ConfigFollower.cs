@@ -10,6 +10,7 @@ internal sealed class ConfigFollower(ZooKeeperClient client, SessionHost host) :
     private static readonly TimeSpan AfterRefusal = TimeSpan.FromMinutes(1);
 
     private ServerAddress[] _followed = [];
+    private IReadOnlyList<ServerAddress> _given = [];
 
     private bool IsOver => client.State.State is ConnectionState.Closed or ConnectionState.AuthenticationFailed;
 
@@ -58,7 +59,11 @@ internal sealed class ConfigFollower(ZooKeeperClient client, SessionHost host) :
             return;
         }
 
-        var unknown = servers.Except(host.GivenServers).Except(_followed).ToList();
+        // SetServers replaces the followed addresses, perhaps because the client cannot reach them any more.
+        if (host.GivenServers != _given)
+            (_given, _followed) = (host.GivenServers, []);
+
+        var unknown = servers.Except(_given).Except(_followed).ToList();
         if (MemberLines.LackClientPorts(text) && unknown.Count > 0)
             await FollowReachableAsync(servers, unknown, changed).ConfigureAwait(false);
         else
@@ -69,7 +74,7 @@ internal sealed class ConfigFollower(ZooKeeperClient client, SessionHost host) :
     // such an address only after it has reached it. It keeps trying the others, because their servers may be down.
     private async Task FollowReachableAsync(ServerAddress[] servers, List<ServerAddress> guessed, Task changed)
     {
-        var (given, options) = (host.GivenServers, client.Options);
+        var options = client.Options;
         var share = (host.Session?.Timeout ?? options.SessionTimeout) / servers.Length;
         var limit = Lifetime.Earlier(share, options.ConnectTimeout);
         for (var level = LogLevel.Warning; Applies(); level = LogLevel.Debug)
@@ -94,8 +99,8 @@ internal sealed class ConfigFollower(ZooKeeperClient client, SessionHost host) :
             await Task.WhenAny(changed, Task.Delay(share, options.TimeProvider)).ConfigureAwait(false);
         }
 
-        // The list of SetServers stays until the next change of the configuration.
-        bool Applies() => !changed.IsCompleted && !IsOver && host.GivenServers == given;
+        // The list of SetServers stays until the next change of the configuration, or the next session.
+        bool Applies() => !changed.IsCompleted && !IsOver && host.GivenServers == _given;
     }
 
     /// <summary>Sends <c>srvr</c>, which every server allows, and waits until it closes the connection.</summary>

@@ -111,6 +111,36 @@ public sealed class InitEnsembleTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_new_session_tests_a_guessed_address_again_if_SetServers_has_left_it_out()
+    {
+        await _ensemble.StartAsync("app");
+        var leader = await _ensemble.LeaderAsync();
+        var absent = _ensemble.Servers.First(server => server != leader);
+        var options = _ensemble.OptionsOf("app") with { ConnectionString = leader.Address };
+        using var log = new ClientLog();
+        await using var client =
+            await ZooKeeperClient.ConnectAsync(options with { FollowsConfiguration = true, LoggerFactory = log });
+        await leader.UntilAsync("the client has all servers", () => log.Has($"configuration: {_ensemble.Addresses} "));
+        var session = await client.GetSessionAsync();
+
+        client.SetServers(leader.Address);
+        absent.Kill();
+        log.Lines.Clear();
+
+        // Another client resumes the session and closes it. It must not write to the same log.
+        var resuming = options with { ResumeSession = (session.Id, session.Password) };
+        await Deadline.UntilAsync(TimeSpan.FromMinutes(1), "the session has ended", async () =>
+        {
+            await (await ZooKeeperClient.ConnectAsync(resuming)).DisposeAsync();
+            return session.Ended.IsCancellationRequested;
+        });
+
+        await leader.UntilAsync("the client has read the list", () => log.Has("has updated its server list"));
+        Assert.False(log.Has($"configuration: {_ensemble.Addresses} "), string.Join('\n', log.Lines));
+        Assert.True(log.Has($"cannot reach {absent.Address}"), string.Join('\n', log.Lines));
+    }
+
+    [Fact]
     public async Task A_client_guesses_no_port_after_SetServers_has_named_different_ones()
     {
         await _ensemble.StartAsync("app");
