@@ -117,7 +117,7 @@ public sealed class TlsClientTests : IDisposable
     public async Task Clients_behind_one_address_are_limited_by_their_certificates()
     {
         await using var server = await ServerProcess.StartAsync(
-            ServerKind.Quoll, [.. Settings(), "maxClientCnxns=1", "maxClientCnxnsPerCertificate=2"]);
+            ServerKind.Quoll, [.. Settings(), "tickTime=2000", "maxClientCnxns=1", "maxClientCnxnsPerCertificate=2"]);
         await using var first = await ConnectAsync(_aliceKey);
         await using var second = await ConnectAsync(_aliceKey);
 
@@ -296,7 +296,6 @@ public sealed class TlsClientTests : IDisposable
     private string[] Settings() =>
     [
         Netty, $"secureClientPort={_port}", $"ssl.keyStore.location={_serverKey}", $"ssl.trustStore.location={_authority.Trust}",
-        "ssl.handshakeDetectionTimeoutMillis=3000",
     ];
 
     private async Task<string> NameOfServerAsync()
@@ -321,7 +320,6 @@ public sealed class TlsClientTests : IDisposable
     private async Task<ZooKeeperClient> ConnectAsync(string key) => await ZooKeeperClient.ConnectAsync(new ZooKeeperClientOptions
     {
         ConnectionString = $"localhost:{_port}",
-        RequestTimeout = TimeSpan.FromSeconds(4),
         Tls = () => new SslClientAuthenticationOptions
         {
             ClientCertificates = [X509Certificate2.CreateFromPemFile(key, key)],

@@ -59,7 +59,7 @@ public sealed class TlsTests : IAsyncLifetime
     private async Task RefusedAsync(string host, Func<SslClientAuthenticationOptions> tls, params string[] reasons)
     {
         var refusal = await Assert.ThrowsAsync<ConnectionLossException>(
-            async () => await ZooKeeperClient.ConnectAsync(Options(host, tls) with { RequestTimeout = TimeSpan.FromSeconds(4) }));
+            async () => await ZooKeeperClient.ConnectAsync(Options(host, tls)));
         Assert.Equal(RequestOutcome.NotSent, refusal.Outcome);
         if (reasons.Length > 0)
             Assert.Contains(reasons, reason => refusal.Message.Contains(reason, StringComparison.Ordinal));
