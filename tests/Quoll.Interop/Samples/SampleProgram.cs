@@ -35,6 +35,5 @@ internal static class SampleProgram
         await servers.AddressesAsync(ServerKind.Apache) + await servers.CreateRootAsync(ServerKind.Apache, "sample");
 
     /// <summary>Returns the path of a sample's program.</summary>
-    public static string Built(string sample) =>
-        Path.Combine(Path.GetDirectoryName(ServerCommand.QuollProgram)!, "../..", sample, "release", sample);
+    public static string Built(string sample) => ServerCommand.Published(sample, sample);
 }

@@ -27,9 +27,12 @@ internal static class ServerCommand
         return Apache(configFile);
     }
 
-    /// <summary>The program as the build of the tests has published it: in <c>publish</c>, next to the tests' <c>bin</c>.</summary>
-    public static string QuollProgram { get; } = Path.GetFullPath(Path.Combine(
-        AppContext.BaseDirectory, "../../../publish/Quoll.Cli", new DirectoryInfo(AppContext.BaseDirectory).Name, "quoll"));
+    public static string QuollProgram { get; } = Published("Quoll.Cli", "quoll");
+
+    /// <summary>A program as the build of the tests has published it, in the tests' own configuration.</summary>
+    public static string Published(string project, string program) => Path.GetFullPath(Path.Combine(
+        AppContext.BaseDirectory, "../../../publish", project, new DirectoryInfo(AppContext.BaseDirectory).Name,
+        program));
 
     private static ProcessStartInfo Apache(string configFile) => new("java",
     [
