@@ -6,11 +6,12 @@
 set -eE -o pipefail
 shopt -s inherit_errexit nullglob
 trap 'echo "${BASH_SOURCE[0]##*/}, line $LINENO, exit code $?: $BASH_COMMAND" >&2' ERR
-trap '[ $? = 0 ] || { tail -n 15 /dev/null /mnt/printed/*; print_journals; } >&2' EXIT
+trap '[ $? = 0 ] || { tail -n 15 /dev/null /mnt/printed/*; print_journals; cat /mnt/differences; } >&2' EXIT
 exec < /dev/null
 unset "${!QUOLL_@}" "${!ZOO@}" "${!KRB5@}"
 export TZ=UTC
 mkdir -p /mnt/taken /mnt/printed
+touch /mnt/differences
 cd /mnt/quoll || exit
 . tests/Quoll.Interop/Manual/machines.sh
 

@@ -10,6 +10,7 @@ scene_checklist() {
   run 'quoll status'
   fails quoll doctor
   run setAcl
+  quoll sync / --server zk1:2281 # the backup must contain /app
   run 'quoll-backup.timer'
   run 'backup verify'
   cp -r /var/backups/quoll first-backups

@@ -1,6 +1,8 @@
 # shellcheck shell=bash
 scene_recovery() {
   reconfig=false ensemble
+  quoll leader 3 --auth digest:super:PASSWORD # as on the page
+  serves zk1 zk2 zk3
   systemctl stop quoll
   sed -i s/kept/kepT/ /var/lib/quoll/version-2/log.*
   fails systemctl start quoll
