@@ -4,53 +4,23 @@ using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Manual;
 
-/// <summary>
-/// Runs the commands of the manual as they are written. Each page has a scene in <c>scenes</c>, which prepares the
-/// machines, runs the page's blocks, and checks their effects. A block that its scene leaves out fails the test.
-/// </summary>
-public sealed class ManualTests
+/// <summary>Plays the scenes that no other class has, and checks the commands in the manual's sentences.</summary>
+public sealed class ManualTests(DebianPackage package)
 {
-    private const string Play = ". /mnt/quoll/tests/Quoll.Interop/Manual/stage.sh";
-
-    private const string CopyCheckout = """
-        mkdir "$1"
-        tar -c -C "$0" --exclude=./artifacts --exclude=.git --exclude=node_modules . | tar -x -C "$1"
-        """;
-
     // The blocks that build take many minutes, so only the nightly tier asks for them.
-    public static TheoryData<string> Scenes => Environment.GetEnvironmentVariable("QUOLL_MANUAL_SCENE") is { } scene
-        ? [scene]
-        : [.. Commands.Select(block => block.Scene).OfType<string>().Except(["nightly"])];
+    public static TheoryDataRow<string>[] Scenes => Environment.GetEnvironmentVariable("QUOLL_MANUAL_SCENE") is { } name
+        ? Scene.Rows(name)
+        : Scene.Rows(Scene.All.Except(OfOtherClasses.Select(row => row.Data)).Except(["nightly"]));
 
-    private static IEnumerable<ManualPage.Block> Blocks => ManualPage.All.SelectMany(page => page.Blocks);
-
-    private static IEnumerable<ManualPage.Block> Commands => Blocks.Where(block => block.HasCommands);
+    private static TheoryDataRow<string>[] OfOtherClasses =>
+    [
+        .. ReadmeSceneTests.Scenes, .. ChecklistSceneTests.Scenes, .. StartSceneTests.Scenes,
+        .. MaintenanceSceneTests.Scenes,
+    ];
 
     [Theory]
     [MemberData(nameof(Scenes))]
-    public async Task The_commands_of_a_page_work_as_written(string scene)
-    {
-        CleanRoot.Require("apt", "curl", "openssl", "script", "systemctl", "/usr/sbin/kadmin.local", "kinit");
-        Prerequisites.Require("/usr/share/zookeeper/bin/zkCli.sh", Prerequisites.PythonPackage("kazoo"));
-        using var files = new TempDirectory();
-        string[] copy = ["-ec", CopyCheckout, PackagingScript.Source, files.File("quoll")];
-        (await PackagingScript.RunAsync(new("bash", copy))).Success();
-        File.Copy(ServerCommand.QuollProgram, files.File("program"));
-        Write(files.File("waiting"), Commands.Where(block => block.Scene == scene));
-        Write(files.File("shown"),
-            from block in Commands
-            where block.Scene == scene && block.Output is not null
-            select block with { Text = block.Output! });
-        Write(files.File("samples"), Blocks.Where(block => !block.HasCommands));
-
-        if (scene == "nightly")
-            await PlayWithNetworkAsync(files, scene);
-        else
-            await CleanRoot.BootAsync(files.Path, $"{Play} {scene}");
-
-        Assert.Empty(Directory.GetFiles(files.File("waiting")).Select(file => $"not run: {Path.GetFileName(file)}"));
-        Assert.Empty(Directory.GetFiles(files.File("shown")).Select(file => $"not compared: {Path.GetFileName(file)}"));
-    }
+    public Task The_commands_of_a_page_work_as_written(string scene) => Scene.PlayAsync(scene, package);
 
     [Fact]
     public async Task The_commands_and_options_that_sentences_mention_exist()
@@ -68,22 +38,5 @@ public sealed class ManualTests
             foreach (Match option in Regex.Matches(string.Join(' ', command), @" --?[a-zA-Z][\w-]*"))
                 Assert.True(Regex.IsMatch(help, $"{option}[ ,]"), $"{command.Key} has no option{option}");
         }
-    }
-
-    private static void Write(string folder, IEnumerable<ManualPage.Block> blocks)
-    {
-        Directory.CreateDirectory(folder);
-        foreach (var block in blocks)
-            File.WriteAllText(Path.Combine(folder, block.Place), block.Text);
-    }
-
-    // Builds download packages.
-    private static async Task PlayWithNetworkAsync(TempDirectory files, string scene)
-    {
-        using var point = new TempDirectory();
-        var command = CleanRoot.Enter(point, files.Path, "/bin/bash", "-c", $"{Play} {scene}");
-        var run = await PackagingScript.RunAsync(command, TimeSpan.FromHours(1));
-        CleanRoot.SkipIfNotPermitted(run.ExitCode, run.Errors);
-        run.Success();
     }
 }

@@ -6,14 +6,14 @@ using Quoll.Interop.Servers;
 namespace Quoll.Interop.Packages;
 
 /// <summary>The Debian package, under systemd on a copy of this machine.</summary>
-public sealed class DebianPackageTests
+public sealed class DebianPackageTests(DebianPackage shared)
 {
     [Fact]
     public async Task The_commands_of_the_page_install_a_server_which_an_upgrade_does_not_restart_and_a_purge_deletes()
     {
         CleanRoot.Require("dpkg-deb", "systemd-analyze");
         using var files = new TempDirectory();
-        await BuildAsync(files);
+        await CopyPackageAsync(files);
 
         var output = await CleanRoot.BootAsync(files.Path, $"""
             rm -rf /etc/zookeeper
@@ -51,7 +51,7 @@ public sealed class DebianPackageTests
     {
         CleanRoot.Require("dpkg-deb", "systemctl", "/etc/zookeeper/conf/zoo.cfg");
         using var files = new TempDirectory();
-        await BuildAsync(files);
+        await CopyPackageAsync(files);
 
         var output = await CleanRoot.BootAsync(files.Path, """
             add() { dpkg --install artifacts/package/*.deb >&2; systemctl is-enabled quoll || true; }
@@ -85,7 +85,7 @@ public sealed class DebianPackageTests
     {
         CleanRoot.Require("dpkg-deb", "systemctl", "java", "openssl", "/etc/zookeeper/conf/zoo.cfg");
         using var files = new TempDirectory();
-        await BuildAsync(files);
+        await CopyPackageAsync(files);
         File.Copy($"{PackagingScript.Source}/tests/Quoll.Interop/Packages/takeover.sh", files.File("takeover.sh"));
 
         await CleanRoot.BootAsync(files.Path, $". ./takeover.sh\n{scenario}");
@@ -96,7 +96,7 @@ public sealed class DebianPackageTests
     {
         Prerequisites.Require("gcc", "dpkg-deb", "lintian");
         using var files = new TempDirectory();
-        var package = await BuildAsync(files);
+        var package = await CopyPackageAsync(files);
 
         (await PackagingScript.RunAsync(new ProcessStartInfo("lintian", ["--fail-on", "error", package]))).Success();
 
@@ -115,8 +115,7 @@ public sealed class DebianPackageTests
             select $"{Path.GetFileName(file)}: {page}");
     }
 
-    private static Task<string> BuildAsync(TempDirectory files) =>
-        Deliverables.DebianPackageAsync(files.File("artifacts/package"));
+    private Task<string> CopyPackageAsync(TempDirectory files) => shared.CopyToAsync(files.File("artifacts/package"));
 
     private static string BlockWith(string text) => ManualPage.Named("install").Blocks
         .Single(block => block.Text.Contains(text, StringComparison.Ordinal)).Text

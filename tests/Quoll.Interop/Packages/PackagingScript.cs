@@ -7,7 +7,7 @@ namespace Quoll.Interop.Packages;
 /// <summary>One run of a script of <c>packaging</c>, with the published program.</summary>
 internal sealed record PackagingScript(int ExitCode, string Output, string Errors)
 {
-    private static readonly TimeSpan EndsWithin = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan EndsWithin = TimeSpan.FromMinutes(15);
 
     /// <summary>The repository's directory.</summary>
     public static string Source { get; } = NewUser.Root;

@@ -19,7 +19,7 @@ public sealed class PodmanTests
         var archive = await Deliverables.ImageAsync(files.Path);
         var script = $"{PackagingScript.Source}/tests/platforms/image/run.sh";
 
-        var run = await PackagingScript.RunAsync(new(script, [archive, .. Scenarios]), TimeSpan.FromMinutes(10));
+        var run = await PackagingScript.RunAsync(new(script, [archive, .. Scenarios]));
 
         CleanRoot.SkipIfNotPermitted(run.ExitCode, run.Errors);
         Assert.Contains($"quoll:{await Deliverables.VersionAsync()}\n", run.Success(), StringComparison.Ordinal);

@@ -4,7 +4,7 @@ using Quoll.Interop.Servers;
 namespace Quoll.Interop.Packages;
 
 /// <summary>Each package has the program's version in its metadata, and its server reports it.</summary>
-public sealed class VersionTests
+public sealed class VersionTests(DebianPackage package)
 {
     private const string ReadAndAsk = """
         quoll sync / >&2 && quoll get /tried && echo && quoll status | grep -om1 'quoll-[0-9]*\.[0-9][0-9.]*'
@@ -16,7 +16,7 @@ public sealed class VersionTests
         CleanRoot.Require("dpkg-deb", "systemctl");
         using var files = new TempDirectory();
         var version = await Deliverables.VersionAsync();
-        await Deliverables.DebianPackageAsync(files.Path);
+        await package.CopyToAsync(files.Path);
 
         var output = await CleanRoot.RunAsync(files.Path, $"""
             rm -rf /etc/zookeeper

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# Both packages have today's program; the old one has a lower version.
+# The test has put the package into the folder new. The old package has the same program, and a lower version.
 scene_upgrade() {
-  dpkg-deb --raw-extract "$(COMPRESSION=0 packaging/deb/build.sh new)" /tmp/old
+  dpkg-deb --raw-extract new/*.deb /tmp/old
   sed -i 's/^Version: .*/Version: 0.0.1/' /tmp/old/DEBIAN/control
   mkdir old
   dpkg-deb -Znone --build /tmp/old old
