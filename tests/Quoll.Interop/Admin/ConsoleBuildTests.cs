@@ -1,14 +1,12 @@
-using System.Diagnostics;
 using Quoll.Interop.Clients;
 using Quoll.Interop.Ensembles;
-using Quoll.Interop.Packages;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Admin;
 
 /// <summary>The console with the tools of its own directory: its build, and a browser that stays open.</summary>
 [Trait("server", "Quoll")]
-public sealed class ConsoleBuildTests(ConsoleCopy copy) : IClassFixture<ConsoleCopy>
+public sealed class ConsoleBuildTests(ConsoleCopy copy)
 {
     [Fact]
     public async Task The_sources_pass_the_type_checker_the_linter_and_the_formatter() => await copy.NpmAsync("run", "lint");
@@ -54,48 +52,5 @@ public sealed class ConsoleBuildTests(ConsoleCopy copy) : IClassFixture<ConsoleC
                 (await api.GetAsync("history")).GetProperty("samples").EnumerateArray()
                     .Any(sample => sample.GetProperty("servers").GetArrayLength() == 3));
         });
-    }
-}
-
-/// <summary>A copy of the console's sources, with the packages that they need.</summary>
-public sealed class ConsoleCopy : IDisposable
-{
-    private const string Install = """
-        cd "$0"
-        tar --create --exclude=node_modules --exclude=dist --directory "$1" . | tar --extract
-        npm ci --no-audit --no-fund
-        """;
-
-    private readonly TempDirectory _directory = new();
-    private readonly Lazy<Task> _installation;
-
-    public ConsoleCopy() => _installation = new(InstallOnceAsync);
-
-    public static string Source => System.IO.Path.Combine(PackagingScript.Source, "src/Quoll.Console");
-
-    public string Path => _directory.Path;
-
-    /// <summary>Makes the copy, unless that is done. If npm cannot install the packages, the test fails.</summary>
-    public Task InstallAsync() => _installation.Value;
-
-    /// <summary>Runs a command of npm, which must succeed.</summary>
-    public async Task NpmAsync(params string[] arguments)
-    {
-        await InstallAsync();
-        await RunAsync("cd \"$0\" && exec npm \"$@\"", [Path, .. arguments]);
-    }
-
-    public void Dispose() => _directory.Dispose();
-
-    private static async Task<string> RunAsync(string script, params string[] arguments) =>
-        (await PackagingScript.RunAsync(new ProcessStartInfo("/bin/sh", ["-euc", script, .. arguments]))).Success();
-
-    private async Task InstallOnceAsync()
-    {
-        Prerequisites.Require("node", "npm");
-        var node = Version.Parse(await RunAsync("node --print process.versions.node"));
-        var isSupported = node is { Major: 20, Minor: >= 19 } || node >= new Version(22, 12);
-        Assert.SkipUnless(isSupported, $"the console's tools need Node 20.19, or 22.12 or newer; this machine has {node}");
-        await RunAsync(Install, Path, Source);
     }
 }

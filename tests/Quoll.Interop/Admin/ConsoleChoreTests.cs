@@ -11,7 +11,7 @@ namespace Quoll.Interop.Admin;
 /// <c>test/chores.ts</c>), and in a terminal by one command that has the address of one server.
 /// </summary>
 [Trait("server", "Quoll")]
-public sealed class ConsoleChoreTests(ConsoleCopy copy) : IClassFixture<ConsoleCopy>, IAsyncDisposable
+public sealed class ConsoleChoreTests(ConsoleCopy copy) : IAsyncDisposable
 {
     private const StringComparison Ordinal = StringComparison.Ordinal;
     private static readonly TimeSpan Within = TimeSpan.FromMinutes(1);
@@ -31,7 +31,7 @@ public sealed class ConsoleChoreTests(ConsoleCopy copy) : IClassFixture<ConsoleC
     public async Task The_five_chores_get_true_answers_with_all_servers_with_one_down_and_without_a_quorum()
     {
         Prerequisites.Require("chromium");
-        await copy.NpmAsync("run", "compile");
+        await copy.CompileAsync();
         await _ensemble.StartAsync();
         var script = Path.Combine(copy.Path, "node_modules/.cache/compiled/test/chores.js");
         _browser = ClientProgram.Start("node", script, _ensemble.ConsoleAddress);

@@ -9,7 +9,7 @@ namespace Quoll.Interop.Admin;
 
 /// <summary>The console's "Undo delete", and the route of the API behind it.</summary>
 [Trait("server", "Quoll")]
-public sealed class ConsoleUndeleteTests(ConsoleCopy copy) : IClassFixture<ConsoleCopy>, IAsyncLifetime
+public sealed class ConsoleUndeleteTests(ConsoleCopy copy) : IAsyncLifetime
 {
     private const string Super = $"digest super:{ServerProcess.SuperPassword}";
     private const string Ann = "digest ann:secret";
@@ -43,7 +43,7 @@ public sealed class ConsoleUndeleteTests(ConsoleCopy copy) : IClassFixture<Conso
     public async Task One_button_restores_a_subtree_with_the_plan_of_the_shell()
     {
         Prerequisites.Require("chromium");
-        await copy.NpmAsync("run", "compile");
+        await copy.CompileAsync();
         await _client.CreateAsync("/lock", "", new CreateOptions { Mode = CreateMode.Ephemeral });
         await _client.DeleteAsync("/lock");
         await DeleteAsync(Shop);
