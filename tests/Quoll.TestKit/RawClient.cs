@@ -9,6 +9,11 @@ namespace Quoll.TestKit;
 /// <summary>A connection that sends exactly what it is given, and reads only on request.</summary>
 internal class RawClient(Stream input, Stream output) : IDisposable
 {
+    /// <summary>
+    /// The default session timeout. It is longer than the tests' deadlines, so an expiry cannot hide a missing close.
+    /// </summary>
+    public const int LongSessionMs = 120_000;
+
     private const int MaxFrame = 256 << 20;
     private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(60);
 
@@ -58,23 +63,24 @@ internal class RawClient(Stream input, Stream output) : IDisposable
 
     /// <summary>Connects, and opens a new session or resumes that of another connection.</summary>
     public static async Task<RawClient> OpenAsync(
-        int port, int timeout = 30_000, RawClient? resumes = null, int receiveBuffer = 0) =>
+        int port, int timeout = LongSessionMs, RawClient? resumes = null, int receiveBuffer = 0) =>
         await (await DialAsync(port, receiveBuffer)).ShakeHandsAsync(timeout, resumes);
 
-    public static Task<RawClient> OpenAsync(Stream stream, int timeout = 10_000, RawClient? resumes = null) =>
+    public static Task<RawClient> OpenAsync(Stream stream, int timeout = LongSessionMs, RawClient? resumes = null) =>
         new RawClient(stream, stream).ShakeHandsAsync(timeout, resumes);
 
     /// <summary>Sends a four-letter word and returns the whole reply.</summary>
-    public static async Task<string> AskWordAsync(EndPoint server, string word)
+    public static async Task<string> AskWordAsync(EndPoint server, string word, TimeSpan? wait = null)
     {
-        using var client = await DialAsync(server, wait: TimeSpan.FromSeconds(5));
+        using var client = await DialAsync(server, wait: wait);
         using var limit = new CancellationTokenSource(client.WaitTimeout);
         await client.SendAsync(Encoding.ASCII.GetBytes(word));
         using var reader = new StreamReader(client._input);
         return await reader.ReadToEndAsync(limit.Token);
     }
 
-    public async Task<RawClient> ShakeHandsAsync(int timeout = 30_000, RawClient? resumes = null, long lastZxid = 0)
+    public async Task<RawClient> ShakeHandsAsync(
+        int timeout = LongSessionMs, RawClient? resumes = null, long lastZxid = 0)
     {
         await SendAsync(Ask.Connect(timeout, resumes?.SessionId ?? 0, resumes?.Password, lastZxid).ToFrame());
         var frame = await ReadFrameAsync() ?? throw new EndOfStreamException("the connection ended without a session");

@@ -26,7 +26,6 @@ internal sealed record ZnodeState(long CreatedAt, long ModifiedAt, int Version, 
 /// </summary>
 internal sealed class RawSession : IDisposable
 {
-    private const int TimeoutMs = 10_000;
     private static readonly TimeSpan PingAfter = TimeSpan.FromSeconds(1);
 
     private readonly RawClient _client;
@@ -52,10 +51,11 @@ internal sealed class RawSession : IDisposable
     /// <summary>Checks the order of all that the session receives, over all its connections.</summary>
     public SessionOrder Order { get; }
 
-    public static Task<RawSession> OpenAsync(int port, int timeoutMs = TimeoutMs) =>
+    public static Task<RawSession> OpenAsync(int port, int timeoutMs = RawClient.LongSessionMs) =>
         OpenAsync(new IPEndPoint(IPAddress.Loopback, port), null, timeoutMs);
 
-    public static Task<RawSession> OpenAsync(IPEndPoint at, SessionWaitTimeout? waitTimeout = null, int timeoutMs = TimeoutMs) =>
+    public static Task<RawSession> OpenAsync(
+        IPEndPoint at, SessionWaitTimeout? waitTimeout = null, int timeoutMs = RawClient.LongSessionMs) =>
         ConnectAsync(at, null, timeoutMs, waitTimeout ?? SessionWaitTimeout.Long);
 
     public static Task<RawSession> ResumeAsync(int port, RawSession session) =>
@@ -65,7 +65,7 @@ internal sealed class RawSession : IDisposable
     /// Resumes a session on a new connection; throws <see cref="UnknownSessionException"/> if the server does not know the session.
     /// </summary>
     public static Task<RawSession> ResumeAsync(IPEndPoint at, RawSession session, SessionWaitTimeout? waitTimeout = null) =>
-        ConnectAsync(at, session, TimeoutMs, waitTimeout ?? SessionWaitTimeout.Long);
+        ConnectAsync(at, session, session._client.Timeout, waitTimeout ?? SessionWaitTimeout.Long);
 
     private static async Task<RawSession> ConnectAsync(IPEndPoint at, RawSession? of, int timeoutMs, SessionWaitTimeout patient)
     {

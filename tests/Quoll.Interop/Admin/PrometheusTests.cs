@@ -71,7 +71,7 @@ public sealed partial class PrometheusTests : IDisposable
     {
         var ports = Enumerable.Range(0, 3).Select(_ => LoopbackPorts.Free()).ToArray();
         var adminPorts = ports.Select(_ => LoopbackPorts.Free()).ToArray();
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3) with
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Failover(3) with
         {
             OwnSettings = number =>
             [

@@ -74,6 +74,7 @@ public sealed class EnsembleDifferenceTests
     private static Task<EnsembleRun> StartWithLongSyncLimitAsync(ServerKind kind, int voters) => EnsembleRun.StartAsync(
         new EnsemblePlan([.. Enumerable.Repeat(kind, voters)])
         {
+            Timing = Timeouts.Failover,
             Settings = ["syncLimit=1000", "maxSessionTimeout=600000"],
         });
 

@@ -16,7 +16,7 @@ public sealed class ServerPair : IAsyncDisposable
     internal async Task<RawClient> OpenAsync(ServerKind kind)
     {
         if (!_servers.TryGetValue(kind, out var server))
-            _servers[kind] = server = await ServerProcess.StartAsync(kind, "maxSessionTimeout=60000");
+            _servers[kind] = server = await ServerProcess.StartAsync(kind);
         return await RawClient.OpenAsync(server.Port);
     }
 }

@@ -60,7 +60,8 @@ public sealed class SettingSourceTests
             ["JDK_JAVA_OPTIONS"] = "-Djute.maxbuffer=100000 -Dzookeeper.maxSessionTimeout=77777",
             ["OWN_OPTS"] = "-Dzookeeper.sessionRequireClientSASLAuth=true",
         });
-        server.Configure(["jute.maxbuffer=4096", "preAllocSize=64M", "ssl.client.enable=true", "logLevel=INFO"]);
+        server.Configure(
+            [Timeouts.Tick, "jute.maxbuffer=4096", "preAllocSize=64M", "ssl.client.enable=true", "logLevel=INFO"]);
         await server.StartAsync();
         using var client = await RawClient.OpenAsync(server.Port);
 

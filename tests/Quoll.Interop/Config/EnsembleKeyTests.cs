@@ -51,8 +51,8 @@ public sealed class EnsembleKeyTests
     [Keys("leaderTimeout", "syncLimit", "tcpKeepAlive")]
     public async Task A_follower_keeps_its_connection_alive_and_waits_for_a_silent_leader_for_syncLimit()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(
-            EnsemblePlan.Quick(3, "leaderTimeout=0", "tickTime=500", "syncLimit=10", "initLimit=1000", "tcpKeepAlive=true"));
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(
+            3, "leaderTimeout=0", "tickTime=500", "syncLimit=10", "initLimit=1000", "tcpKeepAlive=true"));
         var leader = await ensemble.LeaderAsync();
         var follower = ensemble.Servers.First(server => server != leader);
         await UntilKeptAliveAsync($"dport = :{ensemble.QuorumPort(leader).Port}");

@@ -64,7 +64,7 @@ public sealed class LoginKeyTests : IDisposable
     [Keys("quorum.auth.server.saslLoginContext", "quorum.auth.learner.saslLoginContext")]
     public async Task Servers_log_in_to_each_other_by_the_named_sections()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(
             2, Jaas($$"""Others { {{Module}} user_zk="z"; }; Self { {{Module}} username="zk" password="z"; };"""),
             "quorum.auth.enableSasl=true", "quorum.auth.learnerRequireSasl=true", "quorum.auth.serverRequireSasl=true",
             "quorum.auth.server.saslLoginContext=Others", "quorum.auth.learner.saslLoginContext=Self"));

@@ -22,7 +22,7 @@ internal static class Observations
 
     /// <summary>Starts an ensemble of one server. It has the ports for other servers, and no client has connected to it yet.</summary>
     public static Task<EnsembleRun> StartAloneAsync(params string[] settings) =>
-        EnsembleRun.StartAsync(EnsemblePlan.Quick(1, ["standaloneEnabled=false", .. settings]));
+        EnsembleRun.StartAsync(EnsemblePlan.Of(1, ["standaloneEnabled=false", .. settings]));
 
     public static async Task RestartAsync(ServerProcess server, params string[] settings)
     {

@@ -104,7 +104,7 @@ public sealed class RateLimitKeyTests
     [Fact]
     public async Task Kazoo_clients_that_share_a_low_limit_at_a_follower_stay_connected_through_an_election()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, $"{Rate}=1"));
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(3, $"{Rate}=1"));
         var leader = await ensemble.LeaderAsync();
         var follower = ensemble.Servers.First(server => server != leader);
         using var clients = ClientProgram.Python("kazoo_limited.py", follower.Address);

@@ -163,7 +163,7 @@ public sealed class ReloadTests : IDisposable
     public async Task A_reload_needs_no_quorum_and_outlives_elections_and_a_reconfig()
     {
         await using var ensemble = await EnsembleRun.StartAsync(
-            EnsemblePlan.Quick(3, "reconfigEnabled=true", "skipACL=yes") with { NamesClientPorts = true });
+            EnsemblePlan.Of(3, "reconfigEnabled=true", "skipACL=yes") with { NamesClientPorts = true });
         var (server, others) = (ensemble.Servers[0], ensemble.Servers.Skip(1).ToList());
         others.ForEach(other => other.Kill());
         await ensemble.UntilNotServingAsync(server);

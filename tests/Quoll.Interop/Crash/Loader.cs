@@ -28,6 +28,9 @@ internal sealed class Loader(IPEndPoint at, RawSession session, Ledger ledger, L
     // The number of turns after which another session is opened and closed.
     private const int LeaveEvery = 40;
 
+    // If a fault interrupts such a session, the test waits until it has expired.
+    private const int LeavingSessionMs = 6000;
+
     // While a test waits for something other than writes, the loaders continue slowly and leave the processor to it.
     private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(50);
 
@@ -104,7 +107,7 @@ internal sealed class Loader(IPEndPoint at, RawSession session, Ledger ledger, L
     // Closing a session deletes its ephemeral znode.
     private async Task LeaveAsync(string path)
     {
-        using var leaving = await RawSession.OpenAsync(at, timeout);
+        using var leaving = await RawSession.OpenAsync(at, timeout, LeavingSessionMs);
         await ledger.CreateAsync(leaving, path, path, CreateMode.Ephemeral);
         await ledger.WriteAsync(leaving, Ask.Close, [new(OpCode.Delete, path)]);
     }

@@ -24,7 +24,7 @@ public sealed class DiskFullTests
         using var session = await RawSession.OpenAsync(server.Port);
         using var brief = await RawSession.OpenAsync(server.Port, ShortTimeoutMs);
         using var leaving = await RawSession.OpenAsync(server.Port);
-        leaving.PingsWhenIdle = true;
+        brief.PingsWhenIdle = true;
         await CreateAsync(session, "/full", 0);
         await CreateAsync(brief, "/brief", 1);
         await CreateAsync(leaving, "/leaving", 1);

@@ -13,7 +13,7 @@ public sealed class FullVoterTests
     public async Task A_voter_with_a_full_disk_does_not_allow_another_to_stop_or_to_be_removed()
     {
         using var disk = Mount.Of("tmpfs", 16);
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, Reconfig) with
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(3, Reconfig) with
         {
             Leader = 3,
             NamesClientPorts = true,

@@ -13,7 +13,7 @@ internal static class Application
     /// An application compiles its server while it runs. Beside other tests, that can silence a leader for longer than
     /// the default of this key, and cause an election that the test has not asked for.
     /// </summary>
-    public const int LeaderTimeout = 5000;
+    public const int LeaderTimeout = Timeouts.PatientLeaderTimeout;
 
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
@@ -35,12 +35,12 @@ internal static class Application
     public static EnsemblePlan ThreeWithDefaults { get; } = new(ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll)
     {
         Places = _ => Place,
-        Settings = ["tickTime=2000", "initLimit=10", "syncLimit=5"],
+        Timing = Timeouts.Shipped,
     };
 
     /// <summary>The same, for tests that run beside others.</summary>
     public static EnsemblePlan Three { get; } =
-        ThreeWithDefaults with { Settings = [.. ThreeWithDefaults.Settings, $"leaderTimeout={LeaderTimeout}"] };
+        ThreeWithDefaults with { Settings = [$"leaderTimeout={LeaderTimeout}"] };
 
     /// <summary>Creates an application with a standalone server, without starting it.</summary>
     public static ServerProcess Standalone(Dictionary<string, string>? environment = null, params string[] settings)

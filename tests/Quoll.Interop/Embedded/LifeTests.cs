@@ -78,7 +78,7 @@ public sealed class LifeTests : IDisposable
     public async Task Empty_members_find_their_ids_and_found_an_ensemble_and_the_first_does_not_wait_for_it()
     {
         using var lan = Lan.Create(3);
-        await using var group = new ServerGroup(_ => [$"leaderTimeout={Application.LeaderTimeout}"]);
+        await using var group = new ServerGroup();
         foreach (var number in Enumerable.Range(1, 3))
         {
             var place = lan.PlaceOf(number) with { Program = Application.Program };

@@ -11,7 +11,8 @@ public sealed class AddressTests
     public async Task A_server_that_starts_before_it_has_its_address_reports_that_and_joins_later()
     {
         using var lan = Lan.Create(3);
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, "electionPortBindRetry=0") with { Lan = lan });
+        await using var ensemble = await EnsembleRun.StartAsync(
+            EnsemblePlan.Of(3, "electionPortBindRetry=0") with { Lan = lan });
         await ensemble.ExplainAsync(async () =>
         {
             var late = ensemble.Servers[0];
@@ -30,7 +31,7 @@ public sealed class AddressTests
     [Fact]
     public async Task A_machine_that_replaces_another_at_a_new_address_joins()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3));
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(3));
         await ensemble.ExplainAsync(async () =>
         {
             ensemble.Servers[0].Kill();
@@ -44,7 +45,7 @@ public sealed class AddressTests
     public async Task A_server_whose_own_name_is_a_loopback_address_can_be_reached()
     {
         using var lan = Lan.Create(3);
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3) with { Lan = lan });
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(3) with { Lan = lan });
         await ensemble.ExplainAsync(async () =>
         {
             // Debian assigns this address to the machine's own name.

@@ -35,7 +35,8 @@ public sealed class AloneTests
                 Assert.Equal(ErrorCode.Ok, (await session.CreateAsync("/kept", "kept")).Error);
             ensemble.Servers[1].Kill();
             ensemble.Servers[2].Kill();
-            await Deadline.UntilAsync(WaitTimeout, "it is read-only", async () => await AskAsync(left, "isro") == "ro", () => left.Output);
+            await Deadline.UntilAsync(
+                WaitTimeout, "it is read-only", async () => await left.ProbeAsync("isro") == "ro", () => left.Output);
             Assert.Contains("Mode: read-only", await left.AskAsync("srvr"), StringComparison.Ordinal);
             Assert.Contains("zk_server_state\tread-only", await left.AskAsync("mntr"), StringComparison.Ordinal);
             using (var client = ClientProgram.Python("kazoo_read_only.py", left.Address))
@@ -89,19 +90,6 @@ public sealed class AloneTests
             Assert.Equal(["1", "2", "3", "zookeeper"], (await last.ChildrenAsync("/")).Order());
             Assert.Empty(await last.ChildrenAsync("/1"));
         });
-    }
-
-    // The client port may be closed while the server changes its role.
-    private static async Task<string> AskAsync(ServerProcess server, string word)
-    {
-        try
-        {
-            return await server.AskAsync(word);
-        }
-        catch (Exception e) when (e is IOException or System.Net.Sockets.SocketException or OperationCanceledException)
-        {
-            return "";
-        }
     }
 
     private static async Task<(int Local, int Global)> SessionsAsync(ServerProcess server)

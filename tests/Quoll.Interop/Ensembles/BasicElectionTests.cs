@@ -14,7 +14,7 @@ public sealed class BasicElectionTests
     [Keys("electionAlg")]
     public async Task A_leader_is_killed_under_load_and_another_takes_over_while_a_stranger_sends_nonsense()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, "electionAlg=0"));
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Failover(3, "electionAlg=0"));
         await ensemble.ExplainAsync(async () =>
         {
             await using var load = await RoamingLoad.BeginAsync(ensemble, Clients);

@@ -12,6 +12,9 @@ internal sealed record EnsemblePlan(params ServerKind[] Voters)
     /// <summary>The id of the server that leads first, above half of the voters; null for any.</summary>
     public int? Leader { get; init; }
 
+    /// <summary>One of the sets of <see cref="Timeouts"/>.</summary>
+    public string[] Timing { get; init; } = Timeouts.Patient;
+
     /// <summary>Settings that override or extend the defaults.</summary>
     public string[] Settings { get; init; } = [];
 
@@ -39,17 +42,23 @@ internal sealed record EnsemblePlan(params ServerKind[] Voters)
     /// <summary>Relays between the servers; null for direct connections.</summary>
     public RelaySet? Relays { get; init; }
 
-    /// <summary>Quoll servers with short timeouts, which detect each other's failures within a few seconds.</summary>
-    public static EnsemblePlan Quick(int voters, params string[] settings) => new([.. Enumerable.Repeat(ServerKind.Quoll, voters)])
-    {
-        Settings = [.. Override(["tickTime=400", "initLimit=20", "syncLimit=5"], settings)],
-    };
+    /// <summary>Quoll servers with <see cref="Timeouts.Patient"/>.</summary>
+    public static EnsemblePlan Of(int voters, params string[] settings) =>
+        new([.. Enumerable.Repeat(ServerKind.Quoll, voters)]) { Settings = settings };
+
+    /// <summary>Quoll servers with <see cref="Timeouts.Failover"/>.</summary>
+    public static EnsemblePlan Failover(int voters, params string[] settings) =>
+        Of(voters, settings) with { Timing = Timeouts.Failover };
+
+    /// <summary>Quoll servers with <see cref="Timeouts.Quick"/>.</summary>
+    public static EnsemblePlan Quick(int voters, params string[] settings) =>
+        Of(voters, settings) with { Timing = Timeouts.Quick };
 
     /// <summary>Creates a server without starting it.</summary>
     public ServerProcess Create(int number) => ServerProcess.Create(
         number <= Voters.Length ? Voters[number - 1] : Observers[number - 1 - Voters.Length], PlaceOf(number), Environment(number));
 
-    public IEnumerable<string> Merge(IEnumerable<string> usual) => Override(usual, Settings);
+    public IEnumerable<string> Merge(IEnumerable<string> usual) => Override([.. Timing, .. usual], Settings);
 
     private ServerPlace? PlaceOf(int number) => FollowersServeObservers
         ? new ServerPlace(IPAddress.Parse($"127.0.7.{number}"))

@@ -186,7 +186,7 @@ internal sealed partial class EnsembleRun : ServerGroup
 
     private List<string> SettingsOf(int own)
     {
-        var lines = _plan.Merge(["initLimit=20", "syncLimit=10", "tickTime=500", "snapCount=500", "preAllocSize=64"]).ToList();
+        var lines = _plan.Merge(["snapCount=500", "preAllocSize=64"]).ToList();
         lines.AddRange(_plan.OwnSettings(own + 1));
         if (_plan.FollowersServeObservers)
             lines.Add($"observerMasterPort={_observerPort}");

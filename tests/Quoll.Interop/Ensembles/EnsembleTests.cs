@@ -18,7 +18,8 @@ public sealed class EnsembleTests
     [Theory, MemberData(nameof(Mixtures))]
     public async Task Acknowledged_writes_survive_the_loss_of_each_server(ServerKind[] kinds)
     {
-        await using var ensemble = await EnsembleRun.StartAsync(new EnsemblePlan(kinds) { Leader = kinds.Length });
+        await using var ensemble = await EnsembleRun.StartAsync(
+            new EnsemblePlan(kinds) { Leader = kinds.Length, Timing = Timeouts.Failover });
         await ensemble.ExplainAsync(() => LoseEachAsync(ensemble));
         await ensemble.ExplainAsync(ensemble.AssertAllTheSameAsync);
     }

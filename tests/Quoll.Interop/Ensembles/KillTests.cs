@@ -17,7 +17,7 @@ public sealed class KillTests
     [InlineData(5, true)]
     public async Task A_server_that_is_killed_under_load_rejoins(int voters, bool isLeader)
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(voters));
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Failover(voters));
         await ensemble.ExplainAsync(async () =>
         {
             await using var load = await RoamingLoad.BeginAsync(ensemble, Clients);
@@ -35,7 +35,7 @@ public sealed class KillTests
     [Fact]
     public async Task All_servers_are_killed_at_once_and_nothing_acknowledged_is_lost()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3));
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Failover(3));
         await ensemble.ExplainAsync(async () =>
         {
             await using var load = await RoamingLoad.BeginAsync(ensemble, Clients);
@@ -74,7 +74,7 @@ public sealed class KillTests
     [Fact]
     public async Task A_leader_that_was_suspended_while_another_was_elected_acknowledges_nothing()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, "keepConnections=false"));
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Failover(3, "keepConnections=false"));
         await ensemble.ExplainAsync(async () =>
         {
             await using var load = await RoamingLoad.BeginAsync(ensemble, Clients);
@@ -109,7 +109,7 @@ public sealed class KillTests
     [Fact]
     public async Task A_suspended_leader_that_keeps_its_connections_answers_only_through_its_successor()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, "maxSessionTimeout=600000"));
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Failover(3, "maxSessionTimeout=600000"));
         var old = await ensemble.LeaderAsync();
         var others = ensemble.Servers.Where(server => server != old).ToList();
         using var before = await RawSession.OpenAsync(old.Port, 600_000);

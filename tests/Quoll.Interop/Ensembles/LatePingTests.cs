@@ -19,6 +19,7 @@ public sealed class LatePingTests
         {
             Observers = [ServerKind.Quoll],
             Leader = 2,
+            Timing = Timeouts.Failover,
             Settings = ["tickTime=400", "initLimit=75", "syncLimit=75", "maxSessionTimeout=60000"],
             Relays = relays,
         };

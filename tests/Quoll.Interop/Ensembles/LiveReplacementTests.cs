@@ -30,7 +30,7 @@ public sealed class LiveReplacementTests
             new EnsemblePlan(ServerKind.Apache, ServerKind.Apache, ServerKind.Apache)
             {
                 Lan = lan,
-                Settings = ["tickTime=2000", "initLimit=10", "syncLimit=5"],
+                Timing = Timeouts.Shipped,
             });
         await ensemble.ExplainAsync(async () =>
         {

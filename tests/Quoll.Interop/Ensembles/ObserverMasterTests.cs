@@ -24,8 +24,13 @@ public sealed class ObserverMasterTests
     [Keys("observerMasterPort")]
     public async Task An_observer_follows_a_follower_and_another_one_if_that_is_killed(ServerKind[] votes, ServerKind[] observes)
     {
-        await using var ensemble = await EnsembleRun.StartAsync(
-            new EnsemblePlan(votes) { Observers = observes, FollowersServeObservers = true, Settings = ["tickTime=300"] });
+        await using var ensemble = await EnsembleRun.StartAsync(new EnsemblePlan(votes)
+        {
+            Observers = observes,
+            FollowersServeObservers = true,
+            Timing = Timeouts.Failover,
+            Settings = ["tickTime=300"],
+        });
         await ensemble.ExplainAsync(async () =>
         {
             if (votes.Distinct().Count() > 1)

@@ -13,7 +13,9 @@ public sealed class PartitionTests
     public Task A_leader_that_is_cut_off_stops_serving_and_another_leads() => UnderLoadAsync(3, async (lan, ensemble, load) =>
     {
         var old = await ensemble.LeaderAsync();
-        using var session = await RawSession.OpenAsync(old.EndPoint);
+
+        // Without a lease, the server closes this connection after a quarter of the session timeout.
+        using var session = await RawSession.OpenAsync(old.EndPoint, timeoutMs: 8000);
         lan.Split(ensemble.NumberOf(old));
         var unheard = session.CreateAsync("/unheard", "");
         await ensemble.UntilNotServingAsync(old);

@@ -25,8 +25,12 @@ public sealed class ReconfigTests
     [Theory, MemberData(nameof(Mixtures))]
     public async Task Members_change_under_load_whichever_kind_leads(ServerKind[] voters, ServerKind observer)
     {
-        await using var ensemble = await EnsembleRun.StartAsync(
-            new EnsemblePlan(voters) { Observers = [observer], Settings = ["reconfigEnabled=true", "skipACL=yes", "tickTime=300"] });
+        await using var ensemble = await EnsembleRun.StartAsync(new EnsemblePlan(voters)
+        {
+            Observers = [observer],
+            Timing = Timeouts.Failover,
+            Settings = ["reconfigEnabled=true", "skipACL=yes", "tickTime=300"],
+        });
         await ensemble.ExplainAsync(async () =>
         {
             await using var client = await ZooKeeperClient.ConnectAsync(ensemble.Addresses, TestContext.Current.CancellationToken);
@@ -80,7 +84,7 @@ public sealed class ReconfigTests
     {
         const int Many = 1000;
         await using var ensemble = await EnsembleRun.StartAsync(
-            EnsemblePlan.Quick(3, "reconfigEnabled=true", "skipACL=yes") with { Observers = [Quoll, Quoll] });
+            EnsemblePlan.Failover(3, "reconfigEnabled=true", "skipACL=yes") with { Observers = [Quoll, Quoll] });
         await ensemble.ExplainAsync(async () =>
         {
             string[] lines = [.. ensemble.Servers.Select(ensemble.LineOf)];
@@ -89,7 +93,7 @@ public sealed class ReconfigTests
             var options = new ZooKeeperClientOptions
             {
                 ConnectionString = string.Join(',', ensemble.Servers.Take(3).Select(server => server.Address)),
-                SessionTimeout = TimeSpan.FromSeconds(8),
+                SessionTimeout = Timeouts.Session,
                 FollowsConfiguration = true,
             };
             var clients = await Task.WhenAll(Enumerable.Range(0, Many).Select(_ => ZooKeeperClient.ConnectAsync(options).AsTask()));

@@ -11,7 +11,7 @@ public sealed class ReplaceTests
     [Fact]
     public async Task The_guide_stops_if_another_server_stops_or_the_old_program_starts_again()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3));
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(3));
         await ensemble.ExplainAsync(async () =>
         {
             var shell = new QuollShell(ensemble.Addresses);
@@ -39,7 +39,7 @@ public sealed class ReplaceTests
     public async Task Servers_are_replaced_by_new_ones_while_the_ensemble_runs()
     {
         await using var ensemble = await EnsembleRun.StartAsync(
-            EnsemblePlan.Quick(3, "reconfigEnabled=true") with { Observers = [ServerKind.Quoll, ServerKind.Quoll] });
+            EnsemblePlan.Of(3, "reconfigEnabled=true") with { Observers = [ServerKind.Quoll, ServerKind.Quoll] });
         await ensemble.ExplainAsync(async () =>
         {
             string Lines(params int[] numbers) => string.Join(',', numbers.Select(number => ensemble.LineOf(ensemble.Servers[number - 1])));
@@ -58,7 +58,7 @@ public sealed class ReplaceTests
     [Fact]
     public async Task A_server_moves_to_another_machine_where_the_list_is_in_configuration_files()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3));
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(3));
         await ensemble.ExplainAsync(async () =>
         {
             var lines = ensemble.Servers.Select(ensemble.LineOf).ToArray();
@@ -98,5 +98,5 @@ public sealed class ReplaceTests
         await ensemble.AgreeAsync();
     }
 
-    private static string[] Settings(string[] lines) => ["tickTime=400", "initLimit=20", "syncLimit=5", .. lines];
+    private static string[] Settings(string[] lines) => [.. Timeouts.Patient, .. lines];
 }

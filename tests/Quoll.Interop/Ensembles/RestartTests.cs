@@ -142,7 +142,7 @@ public sealed class RestartTests
     [Fact]
     public async Task The_commands_refuse_what_would_harm_and_what_the_caller_may_not_do()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3) with { Leader = 3 });
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(3) with { Leader = 3 });
         var shell = new QuollShell(ensemble.Addresses);
         Assert.Equal(
             ["Server 3 can stop (voters in sync without it: 1, 2)."], await shell.DoAsync("status", "--can-stop", "3"));
@@ -163,7 +163,7 @@ public sealed class RestartTests
     [Keys("preferredLeaders", "preferredLeaderDelay")]
     public async Task A_preferred_server_takes_over_when_it_returns()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, "preferredLeaderDelay=1000"));
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(3, "preferredLeaderDelay=1000"));
         var leader = await ensemble.LeaderAsync();
         var preferred = ensemble.Servers.First(server => server != leader);
         foreach (var server in ensemble.Servers.Where(server => server != preferred))

@@ -9,6 +9,9 @@ namespace Quoll.Interop.Ensembles;
 internal sealed class Roamer(IReadOnlyList<ServerProcess> servers, Ledger ledger, int number, Random random)
 {
     private const int Attempts = 200;
+
+    // Short enough to expire during a long fault. The client then begins a new session.
+    private const int SessionMs = 10_000;
     private static readonly SessionWaitTimeout WaitTimeout = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2.5));
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
@@ -82,7 +85,7 @@ internal sealed class Roamer(IReadOnlyList<ServerProcess> servers, Ledger ledger
         _at = (_at + 1 + random.Next(servers.Count - 1)) % servers.Count;
         if (_session is not { } before)
         {
-            _session = await RawSession.OpenAsync(server.EndPoint, WaitTimeout);
+            _session = await RawSession.OpenAsync(server.EndPoint, WaitTimeout, SessionMs);
             _ephemeral = string.Create(CultureInfo.InvariantCulture, $"{Loader.Ephemerals}/stays-{number}-{_session.Id:x}");
             return true;
         }

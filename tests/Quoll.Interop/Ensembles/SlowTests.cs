@@ -16,7 +16,7 @@ public sealed class SlowTests
     public async Task Servers_that_are_far_apart_serve_and_change_their_leader()
     {
         await using var relays = new RelaySet { Delay = TimeSpan.FromMilliseconds(40) };
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3) with { Relays = relays });
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Failover(3) with { Relays = relays });
         await ensemble.ExplainAsync(async () =>
         {
             await using var load = await RoamingLoad.BeginAsync(ensemble, Clients);
@@ -35,7 +35,7 @@ public sealed class SlowTests
     public async Task A_slow_link_delays_the_synchronisation_of_one_server_but_not_the_others()
     {
         await using var relays = new RelaySet();
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3) with { Relays = relays });
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Failover(3) with { Relays = relays });
         await ensemble.ExplainAsync(async () =>
         {
             await using var load = await RoamingLoad.BeginAsync(ensemble, Clients);
@@ -67,7 +67,7 @@ public sealed class SlowTests
         using var directory = new TempDirectory();
         var library = directory.File("diskfault.so");
         await CompilerRun.LibraryAsync(Path.Combine(AppContext.BaseDirectory, "Disk", "c", "diskfault.c"), library);
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3) with { Environment = Faulty });
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Failover(3) with { Environment = Faulty });
         await ensemble.ExplainAsync(async () =>
         {
             await using var load = await RoamingLoad.BeginAsync(ensemble, Clients);
@@ -89,7 +89,8 @@ public sealed class SlowTests
     [Fact]
     public async Task A_server_that_was_away_for_longer_than_the_log_reaches_back_is_sent_a_snapshot()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, "snapCount=100", "autopurge.purgeInterval=200ms"));
+        await using var ensemble = await EnsembleRun.StartAsync(
+            EnsemblePlan.Failover(3, "snapCount=100", "autopurge.purgeInterval=200ms"));
         await ensemble.ExplainAsync(async () =>
         {
             await using var load = await RoamingLoad.BeginAsync(ensemble, Clients);
@@ -111,7 +112,8 @@ public sealed class SlowTests
     [Fact]
     public async Task A_server_that_was_away_joins_even_if_the_logs_that_it_needs_were_deleted()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, "snapCount=100", "autopurge.purgeInterval=0"));
+        await using var ensemble = await EnsembleRun.StartAsync(
+            EnsemblePlan.Failover(3, "snapCount=100", "autopurge.purgeInterval=0"));
         await ensemble.ExplainAsync(async () =>
         {
             await using var load = await RoamingLoad.BeginAsync(ensemble, Clients);

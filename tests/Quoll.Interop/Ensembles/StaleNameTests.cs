@@ -40,8 +40,7 @@ public sealed class StaleNameTests : IDisposable
     public async Task Two_servers_that_have_moved_serve_without_the_third(string kind, int first, int second, int third)
     {
         // The old addresses drop all packets, so a server that waited for an attempt to time out would be too late.
-        await using var servers = Named(
-            host => ["cnxTimeout=600000", "maxSessionTimeout=30000", .. Settings(kind, host)]);
+        await using var servers = Named(host => ["cnxTimeout=600000", .. Settings(kind, host)]);
         await servers.ExplainAsync(async () =>
         {
             await StartAsync(servers);
@@ -123,7 +122,7 @@ public sealed class StaleNameTests : IDisposable
     }
 
     private static ServerGroup Named(Func<string, string[]> settingsOf) =>
-        new(host => ["quorumListenOnAllIPs=true", .. settingsOf(host)]);
+        new(host => ["quorumListenOnAllIPs=true", .. settingsOf(host)]) { Timing = Timeouts.Failover };
 
     // The names zk1 to zk3 keep their first addresses, as in a cache that never expires.
     private async Task StartAsync(ServerGroup servers, ServerKind second = ServerKind.Quoll)

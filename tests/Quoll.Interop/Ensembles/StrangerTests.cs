@@ -151,7 +151,7 @@ public sealed class StrangerTests
     public async Task A_replayed_handshake_replaces_a_learner_only_briefly()
     {
         await using var relays = new RelaySet();
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3) with { Relays = relays });
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Failover(3) with { Relays = relays });
         await ensemble.ExplainAsync(async () =>
         {
             await using var load = await RoamingLoad.BeginAsync(ensemble, Clients);
@@ -173,7 +173,8 @@ public sealed class StrangerTests
 
     private static async Task UnderLoadAsync(string[] settings, Func<EnsembleRun, RoamingLoad, Task> test)
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, ["initLimit=10", "snapCount=20000", .. settings]));
+        await using var ensemble = await EnsembleRun.StartAsync(
+            EnsemblePlan.Failover(3, ["initLimit=8", "snapCount=20000", .. settings]));
         await ensemble.ExplainAsync(async () =>
         {
             await using var load = await RoamingLoad.BeginAsync(ensemble, Clients);

@@ -114,7 +114,8 @@ public sealed class SynchronisationTests
     [Theory, MemberData(nameof(Pairs))]
     public async Task A_server_that_lost_its_disk_gets_everything_while_clients_write(ServerKind leads, ServerKind follows)
     {
-        await using var ensemble = await EnsembleRun.StartAsync(new EnsemblePlan(follows, leads, leads) { Leader = 3 });
+        await using var ensemble = await EnsembleRun.StartAsync(
+            new EnsemblePlan(follows, leads, leads) { Leader = 3, Timing = Timeouts.Failover });
         await ensemble.ExplainAsync(async () =>
         {
             var lost = ensemble.Servers[0];

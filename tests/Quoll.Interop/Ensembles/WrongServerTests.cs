@@ -13,7 +13,8 @@ public sealed class WrongServerTests
     [Fact]
     public async Task Two_servers_with_one_number_are_reported_and_nothing_is_lost()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, "snapCount=20000") with { Leader = 2 });
+        await using var ensemble = await EnsembleRun.StartAsync(
+            EnsemblePlan.Failover(3, "snapCount=20000") with { Leader = 2 });
         await ensemble.ExplainAsync(async () =>
         {
             // The server with the larger id opens the election connection. So the double of server 3 connects to this
@@ -41,7 +42,7 @@ public sealed class WrongServerTests
     [Fact]
     public async Task A_server_with_anothers_number_on_the_same_machine_does_not_start()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, "snapCount=20000"));
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(3, "snapCount=20000"));
         await ensemble.ExplainAsync(async () =>
         {
             var wrong = ensemble.Servers[0];
@@ -78,7 +79,7 @@ public sealed class WrongServerTests
     [Fact]
     public async Task A_server_with_the_disk_of_an_ensemble_that_is_ahead_is_kept_out_and_logs_why()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, "snapCount=20000"));
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Failover(3, "snapCount=20000"));
         await ensemble.ExplainAsync(async () =>
         {
             await using var load = await RoamingLoad.BeginAsync(ensemble, Clients);
@@ -106,7 +107,8 @@ public sealed class WrongServerTests
     [InlineData(ServerKind.Apache)]
     public async Task Servers_with_different_lists_are_reported_on_both_sides_and_nothing_is_lost(ServerKind kind)
     {
-        await using var ensemble = await EnsembleRun.StartAsync(new EnsemblePlan(kind, ServerKind.Quoll, ServerKind.Quoll) { Leader = 2 });
+        await using var ensemble = await EnsembleRun.StartAsync(
+            new EnsemblePlan(kind, ServerKind.Quoll, ServerKind.Quoll) { Leader = 2, Timing = Timeouts.Failover });
         await ensemble.ExplainAsync(async () =>
         {
             await ensemble.MakeLeadAsync(ensemble.Servers[1]);
@@ -137,7 +139,7 @@ public sealed class WrongServerTests
     [Fact]
     public async Task A_server_that_lost_its_disk_does_not_vote_if_db_autocreate_is_off()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, "snapCount=20000"));
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Failover(3, "snapCount=20000"));
         await ensemble.ExplainAsync(async () =>
         {
             await using var load = await RoamingLoad.BeginAsync(ensemble, Clients);

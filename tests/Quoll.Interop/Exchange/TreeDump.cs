@@ -38,8 +38,7 @@ internal static class TreeDump
 
     private static async Task<string[]> ReadAsync(ServerProcess server, string[] leftOut)
     {
-        // On a busy machine, the work on several large trees can keep this client silent for many seconds.
-        using var session = await RawSession.OpenAsync(server.EndPoint, timeoutMs: 40_000);
+        using var session = await RawSession.OpenAsync(server.EndPoint);
         await LogInAsSuperAsync(session);
         var paths = (await PathsAsync(session)).Except(leftOut).ToList();
         var data = await ReadManyAsync(session, OpCode.GetData, paths);

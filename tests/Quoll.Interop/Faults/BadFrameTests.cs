@@ -56,13 +56,13 @@ public sealed class BadFrameTests
     {
         await using var server = await transport.StartAsync();
         using var witness = await Witness.OpenAsync(server);
-        var client = await RawClient.OpenAsync(server.Port, timeout: 10_000);
+        var client = await RawClient.OpenAsync(server.Port);
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/mine", [], flags: 1)).Error);
         foreach (var (what, bytes) in NoFrames.Append(("a four-letter word", "ruok"u8.ToArray())))
         {
             await client.SendInVainAsync(bytes);
             Assert.True(await client.ReadToEndAsync() == 0, $"{what} was answered");
-            var next = await RawClient.OpenAsync(server.Port, timeout: 10_000, resumes: client);
+            var next = await RawClient.OpenAsync(server.Port, resumes: client);
             client.Dispose();
             Assert.True(next.SessionId == client.SessionId, $"{what} ended the session");
             client = next;

@@ -12,14 +12,14 @@ public sealed class ClockTests
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private static readonly string[] Settings =
-        ["tickTime=250", "minSessionTimeout=500", "forceSync=no", "znode.container.checkIntervalMs=100"];
+        ["tickTime=250", Timeouts.LongSessions, "forceSync=no", "znode.container.checkIntervalMs=100"];
 
     [Theory, EachServer]
     public async Task Clock_changes_affect_the_times_of_znodes_but_not_session_timeouts(ServerKind kind)
     {
         using var clock = await ServerClock.CreateAsync();
         await using var server = await ServerProcess.StartAsync(kind, clock.Variables(), Settings);
-        using var alive = await RawClient.OpenAsync(server.Port, TimeoutMs);
+        using var alive = await RawClient.OpenAsync(server.Port);
         Assert.Equal(ErrorCode.Ok, (await alive.CreateAsync("/alive", [], Ephemeral)).Error);
         Assert.Equal(ErrorCode.Ok, (await alive.CreateAsync("/node", [])).Error);
         var last = await StateAsync(alive, "/node");
@@ -27,8 +27,8 @@ public sealed class ClockTests
         foreach (var shift in (TimeSpan[])[Hour, -Hour, TimeSpan.Zero])
         {
             using var silent = await RawClient.OpenAsync(server.Port, TimeoutMs);
-            Assert.Equal(ErrorCode.Ok, (await silent.CreateAsync("/silent", [], Ephemeral)).Error);
             var since = Stopwatch.StartNew();
+            Assert.Equal(ErrorCode.Ok, (await silent.CreateAsync("/silent", [], Ephemeral)).Error);
             clock.Set(shift);
 
             await UntilGoneAsync(alive, "/silent", server);
@@ -51,7 +51,7 @@ public sealed class ClockTests
     {
         using var clock = await ServerClock.CreateAsync();
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, clock.Variables(), Settings);
-        using var client = await RawClient.OpenAsync(server.Port, TimeoutMs);
+        using var client = await RawClient.OpenAsync(server.Port);
         await CreateTtlAsync(client, "/half", TimeSpan.FromMinutes(30));
         await CreateTtlAsync(client, "/day", TimeSpan.FromDays(1));
         await ReapAsync(client, server);

@@ -88,25 +88,17 @@ public sealed class SlowConnectionTests
 
     private static async Task ExpiresAsync(Transport transport, Func<RawClient, bool> leave)
     {
-        await using var server = await transport.StartAsync("tickTime=250", "minSessionTimeout=500");
+        await using var server = await transport.StartAsync("tickTime=250", Timeouts.LongSessions);
         using var witness = await Witness.OpenAsync(server);
-        using var client = await RawClient.OpenAsync(server.Port, timeout: 1000);
-        using var stays = await RawClient.OpenAsync(server.Port, timeout: 1000);
+        using var stays = await RawClient.OpenAsync(server.Port);
         Assert.Equal(ErrorCode.Ok, (await stays.CreateAsync("/stays", [], flags: 1)).Error);
-        Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/goes", [], flags: 1)).Error);
+        using var client = await RawClient.OpenAsync(server.Port, timeout: 2000);
         var clock = Stopwatch.StartNew();
+        Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/goes", [], flags: 1)).Error);
         if (!leave(client))
             Assert.Skip("closing a socket without notifying the server needs CAP_NET_ADMIN");
 
-        await Deadline.UntilAsync(
-            TimeSpan.FromSeconds(60),
-            "/goes is gone",
-            async () =>
-            {
-                await stays.DoAsync(Ask.Ping);
-                return await witness.Session.GetAsync("/goes") is null;
-            },
-            () => server.Output);
+        await witness.UntilGoneAsync("/goes", server);
 
         Assert.InRange(clock.ElapsedMilliseconds, client.Timeout - 200, long.MaxValue);
         Assert.True(await stays.ExistsAsync("/stays"));

@@ -1,7 +1,7 @@
 namespace Quoll.Interop.Frameworks;
 
 /// <summary>A real cluster of Akka.NET, with a process for each node.</summary>
-public sealed class AkkaTests : RunningSamples
+public sealed class AkkaTests() : RunningSamples(ShortSessions)
 {
     private const string Runs = "The singleton runs here.";
 

@@ -2,7 +2,7 @@
 namespace Quoll.Interop.Frameworks;
 
 /// <summary>Service discovery with Kestrel, HttpClient and YARP.</summary>
-public sealed class GatewayTests : RunningSamples
+public sealed class GatewayTests() : RunningSamples(ShortSessions)
 {
     [Fact]
     public async Task Requests_reach_the_living_instances_although_servers_are_killed()

@@ -9,8 +9,11 @@ namespace Quoll.Interop.Frameworks;
 
 /// <summary>Three servers, and the processes of samples that use them.</summary>
 [Trait("server", "Quoll")]
-public abstract class RunningSamples : IAsyncLifetime
+public abstract class RunningSamples(params string[] settings) : IAsyncLifetime
 {
+    /// <summary>For a test that waits for a session's timeout. The samples cannot ask for a short one.</summary>
+    protected const string ShortSessions = "maxSessionTimeout=10000";
+
     private readonly List<ClientProgram> _programs = [];
 
     private protected EnsembleRun Ensemble { get; private set; } = null!;
@@ -19,7 +22,7 @@ public abstract class RunningSamples : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        Ensemble = await EnsembleRun.StartAsync([ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll]);
+        Ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Failover(3, settings));
         Client = await ZooKeeperClient.ConnectAsync(Ensemble.Addresses);
     }
 

@@ -1,7 +1,7 @@
 namespace Quoll.Interop.Frameworks;
 
 /// <summary>OpenTelemetry's SDK and a pipeline of Polly.</summary>
-public sealed class TracedRetriesTests : RunningSamples
+public sealed class TracedRetriesTests() : RunningSamples(ShortSessions)
 {
     [Fact]
     public async Task A_change_is_repeated_at_another_server_and_the_spans_name_both_servers()

@@ -55,7 +55,7 @@ internal sealed class Site(ServerKind kind = ServerKind.Quoll) : ServerGroup
         {
             this[number].Configure(
             [
-                "tickTime=400", "initLimit=10", "syncLimit=10", "preAllocSize=64",
+                "tickTime=400", "initLimit=10", "syncLimit=10", Timeouts.LongSessions, "preAllocSize=64",
                 $"standaloneEnabled={(list.IsEnsemble ? "false" : "true")}", $"reconfigEnabled={(list.MayChange ? "true" : "false")}",
                 .. list.All.Select(each => LineOf(list, each)),
             ]);

@@ -30,7 +30,7 @@ internal sealed class FaultyWire
     public ZooKeeperClientOptions For(string connectionString) => new()
     {
         ConnectionString = connectionString,
-        SessionTimeout = TimeSpan.FromSeconds(10),
+        SessionTimeout = Timeouts.Session,
         ReconnectDelay = TimeSpan.FromMilliseconds(5),
         MaxReconnectDelay = TimeSpan.FromMilliseconds(20),
         Connect = ConnectAsync,

@@ -49,11 +49,13 @@ public sealed class HolderFaultTests(RecipeServers servers)
     [EachServer]
     public async Task A_suspended_process_knows_that_its_lock_is_lost_before_any_other_result_kazoo_241(ServerKind kind)
     {
-        var root = await servers.CreateRootAsync(kind);
-        await using var other = await servers.ConnectAsync(kind, root);
+        // The long leases of the shared servers would delay the expiry.
+        await using var own = new RecipeServers { Timing = Timeouts.Failover };
+        var root = await own.CreateRootAsync(kind);
+        await using var other = await own.ConnectAsync(kind, root);
         await other.CreateAsync("/data");
         using var holder = ClientProgram.Start(
-            TestProgram.File, HolderProgram.Verb, await servers.AddressesAsync(kind) + root,
+            TestProgram.File, HolderProgram.Verb, await own.AddressesAsync(kind) + root,
             $"{SessionTimeout.TotalSeconds}");
         await holder.ExpectAsync("ok holds");
         var waiting = new DistributedLock(other, "/lock").AcquireAsync().AsTask();

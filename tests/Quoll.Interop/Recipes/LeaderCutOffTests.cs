@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Quoll.Client;
 using Quoll.Interop.Ensembles;
+using Quoll.Interop.Servers;
 using Quoll.Recipes;
 using static Quoll.Interop.Recipes.Faults;
 
@@ -21,8 +22,9 @@ public sealed class LeaderCutOffTests
         await ensemble.ExplainAsync(async () =>
         {
             var old = await ensemble.LeaderAsync();
-            await using var holder = await ConnectAsync(old.Address);
-            await using var other = await ConnectAsync(string.Join(',', ensemble.Servers.Except([old]).Select(server => server.Address)));
+            await using var holder = await ConnectAsync(old.Address, SessionTimeout);
+            await using var other = await ConnectAsync(
+                string.Join(',', ensemble.Servers.Except([old]).Select(server => server.Address)), Timeouts.Session);
             await other.CreateAsync("/data");
             var held = await new DistributedLock(holder, "/lock").AcquireAsync();
             await held.Fenced.SetAsync("/data", Bytes("before"));
@@ -49,11 +51,11 @@ public sealed class LeaderCutOffTests
         });
     }
 
-    private static async Task<ZooKeeperClient> ConnectAsync(string addresses) =>
+    private static async Task<ZooKeeperClient> ConnectAsync(string addresses, TimeSpan sessionTimeout) =>
         await ZooKeeperClient.ConnectAsync(new ZooKeeperClientOptions
         {
             ConnectionString = addresses,
-            SessionTimeout = SessionTimeout,
+            SessionTimeout = sessionTimeout,
             RequestTimeout = TimeSpan.FromSeconds(60),
         });
 }

@@ -25,7 +25,7 @@ public sealed class ManyWaitersTests
     public async Task A_release_wakes_only_one_waiter(ServerKind kind)
     {
         // Each waiter parses the whole queue, and all share this process. On a slow machine, that delays its pings for
-        // longer than the 10 s that the shared servers grant.
+        // longer than the shared servers allow.
         await using var servers = new RecipeServers { Settings = [$"maxSessionTimeout={Bound.TotalMilliseconds}"] };
         var root = await servers.CreateRootAsync(kind);
         var addresses = await servers.AddressesAsync(kind);

@@ -29,12 +29,16 @@ public sealed class RecipeServers : IAsyncDisposable
             new EnsemblePlan(ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll)
             {
                 Environment = _ => Flags,
+                Timing = [.. Timing],
                 Settings = [.. Settings],
             }));
     }
 
     /// <summary>Further lines of the configuration, for a test that creates its own servers.</summary>
     public IReadOnlyList<string> Settings { get; init; } = [];
+
+    /// <summary>One of the sets of <see cref="Timeouts"/>, for Quoll's servers.</summary>
+    public IReadOnlyList<string> Timing { get; init; } = Timeouts.Patient;
 
     /// <summary>
     /// Connects a new client whose paths are below a test's own znode. It chooses any of the servers, and that one may
@@ -45,7 +49,7 @@ public sealed class RecipeServers : IAsyncDisposable
         var client = await ZooKeeperClient.ConnectAsync(new ZooKeeperClientOptions
         {
             ConnectionString = await AddressesAsync(kind) + root,
-            SessionTimeout = TimeSpan.FromSeconds(10),
+            SessionTimeout = Timeouts.Session,
         });
         return client;
     }

@@ -35,7 +35,7 @@ public sealed class ConfigurationTests(RecipeServers servers) : IDisposable
         // An app is killed, and restarted while it can't reach any server.
         wire.Cut();
         north.Kill();
-        using var again = Start(wired, "app", "again", Copy("north"));
+        using var again = StartMortal(wired, "app", "again", Copy("north"));
         await again.ExpectAsync("again has greeting 'hello', limit 4");
         await SetAsync(zookeeper, "Limit", "5");
         await south.ExpectAsync("south has greeting 'hello', limit 5");
@@ -88,6 +88,9 @@ public sealed class ConfigurationTests(RecipeServers servers) : IDisposable
 
     private static ClientProgram Start(string zookeeper, string role, params string[] arguments) =>
         SampleProgram.Start("Configuration", zookeeper, role, arguments);
+
+    private static ClientProgram StartMortal(string zookeeper, string role, params string[] arguments) =>
+        SampleProgram.StartMortal("Configuration", zookeeper, role, arguments);
 
     private string Copy(string name) => Path.Combine(_directory.FullName, $"{name}.json");
 }

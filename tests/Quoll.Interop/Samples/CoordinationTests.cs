@@ -12,7 +12,7 @@ public sealed class CoordinationTests(RecipeServers servers)
         var zookeeper = await servers.ServersAsync();
         using var orders = Start(zookeeper, "system", "orders");
         await orders.ExpectAsync("orders is registered");
-        using var billing = Start(zookeeper, "system", "billing");
+        using var billing = StartMortal(zookeeper, "system", "billing");
         await orders.ExpectAsync($"orders sees billing, process {billing.Pid}");
         await billing.ExpectAsync($"billing sees orders, process {orders.Pid}");
 
@@ -31,7 +31,7 @@ public sealed class CoordinationTests(RecipeServers servers)
     {
         var zookeeper = await servers.ServersAsync();
         using var console = Start(zookeeper, "console");
-        using var east = Start(zookeeper, "push", "east");
+        using var east = StartMortal(zookeeper, "push", "east");
         await console.ExpectAsync("worker east follows order 0: 0 a second");
         console.Send("dance");
         await console.ExpectAsync(line => line.StartsWith("Unknown command 'dance'", StringComparison.Ordinal));
@@ -62,7 +62,7 @@ public sealed class CoordinationTests(RecipeServers servers)
     {
         var zookeeper = await servers.ServersAsync();
         using var console = Start(zookeeper, "console");
-        using var killed = Start(zookeeper, "task", "backup");
+        using var killed = StartMortal(zookeeper, "task", "backup");
         await console.ExpectAsync(line => line.StartsWith("task backup is at ", StringComparison.Ordinal));
         killed.Kill();
         await console.ExpectAsync(line => line.StartsWith("task backup stopped at ", StringComparison.Ordinal));
@@ -90,6 +90,9 @@ public sealed class CoordinationTests(RecipeServers servers)
 
     private static ClientProgram Start(string zookeeper, string role, params string[] arguments) =>
         SampleProgram.Start("Coordination", zookeeper, role, arguments);
+
+    private static ClientProgram StartMortal(string zookeeper, string role, params string[] arguments) =>
+        SampleProgram.StartMortal("Coordination", zookeeper, role, arguments);
 
     private static string LastOf(ClientProgram worker) =>
         worker.Said.Last(line => line.Contains(" pushes messages ", StringComparison.Ordinal)).Split(' ')[^1];

@@ -12,11 +12,11 @@ public sealed class LocksTests(RecipeServers servers)
     {
         var zookeeper = await servers.ServersAsync();
         using var queue = SampleProgram.Start("Locks", zookeeper, "queue");
-        using var anna = Writer(zookeeper, "anna");
+        using var anna = SampleProgram.Start("Locks", zookeeper, "writer", "anna", "600");
         await queue.ExpectAsync("the lock's queue: anna");
-        using var ben = Writer(zookeeper, "ben");
+        using var ben = SampleProgram.StartMortal("Locks", zookeeper, "writer", "ben", "600");
         await queue.ExpectAsync("the lock's queue: anna ben");
-        using var cleo = Writer(zookeeper, "cleo");
+        using var cleo = SampleProgram.StartMortal("Locks", zookeeper, "writer", "cleo", "600");
         await queue.ExpectAsync("the lock's queue: anna ben cleo");
         var tokens = new List<long> { await HoldsAsync(anna, last: "nobody") };
 
@@ -53,9 +53,6 @@ public sealed class LocksTests(RecipeServers servers)
             await sample.ExpectAsync(line => line.EndsWith(" has written the report", StringComparison.Ordinal));
         await sample.FinishAsync();
     }
-
-    private static ClientProgram Writer(string zookeeper, string name) =>
-        SampleProgram.Start("Locks", zookeeper, "writer", name, "600");
 
     private static async Task<long> HoldsAsync(ClientProgram writer, string last)
     {

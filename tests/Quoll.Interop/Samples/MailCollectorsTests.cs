@@ -115,8 +115,13 @@ public sealed partial class MailCollectorsTests(RecipeServers servers)
     private sealed class Workers(string zookeeper, params string[] names) : IDisposable
     {
         public List<ClientProgram> All { get; } =
-            [.. names.Select(name => SampleProgram.Start("MailCollectors", zookeeper, "worker", name))];
+            [.. names.Select(name => Start(zookeeper, name))];
 
         public void Dispose() => All.ForEach(worker => worker.Dispose());
+
+        // The test kills or suspends these three.
+        private static ClientProgram Start(string zookeeper, string name) => name is "a" or "b" or "c"
+            ? SampleProgram.StartMortal("MailCollectors", zookeeper, "worker", name)
+            : SampleProgram.Start("MailCollectors", zookeeper, "worker", name);
     }
 }

@@ -24,7 +24,7 @@ public sealed class MasterElectionTests(RecipeServers servers)
         {
             using var anna = Start(zookeeper, "stand", way, "anna");
             await anna.ExpectAsync(IsMaster("anna"));
-            using var ben = Start(zookeeper, "stand", way, "ben");
+            using var ben = StartMortal(zookeeper, "stand", way, "ben");
             await ben.ExpectAsync("ben is a candidate");
 
             await OrderAsync("the operator has named ben", "appoint", way, "ben");
@@ -65,9 +65,9 @@ public sealed class MasterElectionTests(RecipeServers servers)
     private static async Task DieAndStandStillAsync(string zookeeper, string way)
     {
         using var watcher = Start(zookeeper, "watch", way);
-        using var anna = Start(zookeeper, "stand", way, "anna");
+        using var anna = StartMortal(zookeeper, "stand", way, "anna");
         await watcher.ExpectAsync(IsWriter("anna"));
-        using var ben = Start(zookeeper, "stand", way, "ben");
+        using var ben = StartMortal(zookeeper, "stand", way, "ben");
         await ben.ExpectAsync("ben is a candidate");
         anna.Kill();
         await watcher.ExpectAsync(IsWriter("ben"));
@@ -90,6 +90,9 @@ public sealed class MasterElectionTests(RecipeServers servers)
 
     private static ClientProgram Start(string zookeeper, string role, params string[] arguments) =>
         SampleProgram.Start("MasterElection", zookeeper, role, arguments);
+
+    private static ClientProgram StartMortal(string zookeeper, string role, params string[] arguments) =>
+        SampleProgram.StartMortal("MasterElection", zookeeper, role, arguments);
 
     private static Func<string, bool> IsMaster(string name) => line => line.StartsWith($"{name} is the master", StringComparison.Ordinal);
 

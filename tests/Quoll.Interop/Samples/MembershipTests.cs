@@ -11,15 +11,15 @@ public sealed class MembershipTests(RecipeServers servers)
     {
         var zookeeper = await servers.ServersAsync();
         using var monitor = SampleProgram.Start("Membership", zookeeper, "monitor");
-        using var anna = Member(zookeeper, "anna");
+        using var anna = SampleProgram.StartMortal("Membership", zookeeper, "member", "anna");
         await monitor.ExpectAsync($"anna has joined: idle, process {anna.Pid}");
-        using var ben = Member(zookeeper, "ben");
+        using var ben = SampleProgram.StartMortal("Membership", zookeeper, "member", "ben");
         await monitor.ExpectAsync("2 members: anna ben");
         anna.Send("at work");
         await monitor.ExpectAsync($"anna reports: at work, process {anna.Pid}");
 
         // A second member of the same name waits until the first is gone.
-        using var heir = Member(zookeeper, "anna");
+        using var heir = SampleProgram.Start("Membership", zookeeper, "member", "anna");
         await heir.ExpectAsync($"anna joins, process {heir.Pid}");
         anna.Kill();
         await heir.ExpectAsync("anna is a member");
@@ -45,6 +45,4 @@ public sealed class MembershipTests(RecipeServers servers)
         await sample.ExpectAsync(line => line.Contains(" reports: at work on task ", StringComparison.Ordinal));
         await sample.FinishAsync();
     }
-
-    private static ClientProgram Member(string zookeeper, string name) => SampleProgram.Start("Membership", zookeeper, "member", name);
 }

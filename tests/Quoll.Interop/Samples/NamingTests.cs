@@ -11,7 +11,7 @@ public sealed class NamingTests(RecipeServers servers)
         var zookeeper = await servers.ServersAsync();
         using var caller = SampleProgram.Start("Naming", zookeeper, "call", "orders");
         await caller.ExpectAsync("orders is served by 0: ");
-        using var first = SampleProgram.Start("Naming", zookeeper, "serve", "orders");
+        using var first = SampleProgram.StartMortal("Naming", zookeeper, "serve", "orders");
         using var second = SampleProgram.Start("Naming", zookeeper, "serve", "orders");
         using var stock = SampleProgram.Start("Naming", zookeeper, "serve", "stock");
         await stock.ExpectAsync(line => line.StartsWith("stock serves", StringComparison.Ordinal));

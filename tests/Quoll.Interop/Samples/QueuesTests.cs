@@ -11,9 +11,9 @@ public sealed class QueuesTests(RecipeServers servers)
     {
         var zookeeper = await servers.ServersAsync();
         using var producer = Start(zookeeper, "produce", "anna", "40");
-        using var dying = Start(zookeeper, "consume", "dying", "600");
+        using var dying = StartMortal(zookeeper, "consume", "dying", "600");
         await dying.ExpectAsync("dying takes anna-001");
-        using var freezing = Start(zookeeper, "consume", "freezing", "600");
+        using var freezing = StartMortal(zookeeper, "consume", "freezing", "600");
         await freezing.ExpectAsync("freezing takes anna-002");
 
         // The items of the two other consumers stay in the queue until this one can complete them.
@@ -60,6 +60,9 @@ public sealed class QueuesTests(RecipeServers servers)
 
     private static ClientProgram Start(string zookeeper, string role, params string[] arguments) =>
         SampleProgram.Start("Queues", zookeeper, role, arguments);
+
+    private static ClientProgram StartMortal(string zookeeper, string role, params string[] arguments) =>
+        SampleProgram.StartMortal("Queues", zookeeper, role, arguments);
 
     private sealed class Gathering(string zookeeper, params string[] names) : IDisposable
     {

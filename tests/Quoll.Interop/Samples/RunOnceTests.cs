@@ -13,8 +13,8 @@ public sealed class RunOnceTests(RecipeServers servers)
     {
         var zookeeper = await servers.ServersAsync();
         using var watch = Start(zookeeper, "watch");
-        using var dying = Start(zookeeper, "host", "dying", Ages);
-        using var freezing = Start(zookeeper, "host", "freezing", Ages);
+        using var dying = StartMortal(zookeeper, "host", "dying", Ages);
+        using var freezing = StartMortal(zookeeper, "host", "freezing", Ages);
         await SubmitAsync(zookeeper, "hard", 2);
         var first = await BegunAsync(dying);
         var second = await BegunAsync(freezing);
@@ -51,6 +51,9 @@ public sealed class RunOnceTests(RecipeServers servers)
 
     private static ClientProgram Start(string zookeeper, string role, params string[] arguments) =>
         SampleProgram.Start("RunOnce", zookeeper, role, arguments);
+
+    private static ClientProgram StartMortal(string zookeeper, string role, params string[] arguments) =>
+        SampleProgram.StartMortal("RunOnce", zookeeper, role, arguments);
 
     private static async Task SubmitAsync(string zookeeper, string name, int count)
     {

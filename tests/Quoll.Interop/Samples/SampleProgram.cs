@@ -7,14 +7,16 @@ namespace Quoll.Interop.Samples;
 /// <summary>Starts a sample's program in its own process. Quoll's libraries beside it are compiled ahead of time.</summary>
 internal static class SampleProgram
 {
-    /// <summary>Short, so that tests do not wait long for expired sessions; long enough for live processes on a busy machine.</summary>
-    public static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan MortalSession = TimeSpan.FromSeconds(4);
 
-    /// <summary>Starts a role on the given servers.</summary>
+    /// <summary>Starts a role on the given servers. Its session does not expire during the test.</summary>
     public static ClientProgram Start(string sample, string connectionString, string role, params string[] arguments) =>
-        ClientProgram.Start(
-            Built(sample),
-            [role, .. arguments, "--attended", "--connect", connectionString, "--session-timeout", $"{SessionTimeout.TotalSeconds}"]);
+        Start(sample, connectionString, Timeouts.Session, [role, .. arguments]);
+
+    /// <summary>Starts a role that the test kills, suspends or cuts off, and whose session must then expire.</summary>
+    public static ClientProgram StartMortal(
+        string sample, string connectionString, string role, params string[] arguments) =>
+        Start(sample, connectionString, MortalSession, [role, .. arguments]);
 
     /// <summary>
     /// Starts the demonstration, on its own servers. No test waits for one of its sessions to expire, so they get a
@@ -36,4 +38,9 @@ internal static class SampleProgram
 
     /// <summary>Returns the path of a sample's program.</summary>
     public static string Built(string sample) => ServerCommand.Published(sample, sample);
+
+    private static ClientProgram Start(string sample, string servers, TimeSpan session, string[] words) =>
+        ClientProgram.Start(
+            Built(sample),
+            [.. words, "--attended", "--connect", servers, "--session-timeout", $"{session.TotalSeconds}"]);
 }

@@ -26,8 +26,12 @@ public sealed class SearchClusterTests(RecipeServers servers) : IDisposable
     {
         var zookeeper = await servers.ServersAsync();
         await CutIntoPartsAsync(zookeeper, 3);
-        var indexes = Enumerable.Range(1, 4).Select(number => Start(zookeeper, "index", $"index-{number}")).ToList();
-        var mona = Start(zookeeper, "master", "mona");
+        var indexes = new[]
+        {
+            StartMortal(zookeeper, "index", "index-1"), StartMortal(zookeeper, "index", "index-2"),
+            Start(zookeeper, "index", "index-3"), Start(zookeeper, "index", "index-4"),
+        };
+        var mona = StartMortal(zookeeper, "master", "mona");
         await mona.ExpectAsync("mona is the master");
         var lena = Start(zookeeper, "master", "lena");
         await lena.ExpectAsync("lena sees 3 of 3 parts served, and 4 index servers");
@@ -68,7 +72,7 @@ public sealed class SearchClusterTests(RecipeServers servers) : IDisposable
         await using var wire = new RelaySet();
         var wired = wire.To(zookeeper.Split(',', '/')[0]) + zookeeper[zookeeper.IndexOf('/')..];
         Start(wired, "index", "index-1");
-        var mona = Start(wired, "master", "mona");
+        var mona = StartMortal(wired, "master", "mona");
         await mona.ExpectAsync("mona is the master");
         var lena = Start(wired, "master", "lena");
         var there = (await lena.ExpectAsync(line => line.StartsWith("lena is at ", StringComparison.Ordinal)))["lena is at ".Length..];
@@ -101,9 +105,14 @@ public sealed class SearchClusterTests(RecipeServers servers) : IDisposable
         await client.CreateAsync("/search/parts", System.Text.Encoding.UTF8.GetBytes($"{parts}"));
     }
 
-    private ClientProgram Start(string zookeeper, string role, string argument)
+    private ClientProgram Start(string zookeeper, string role, string argument) =>
+        Own(SampleProgram.Start("SearchCluster", zookeeper, role, argument));
+
+    private ClientProgram StartMortal(string zookeeper, string role, string argument) =>
+        Own(SampleProgram.StartMortal("SearchCluster", zookeeper, role, argument));
+
+    private ClientProgram Own(ClientProgram program)
     {
-        var program = SampleProgram.Start("SearchCluster", zookeeper, role, argument);
         _programs.Add(program);
         return program;
     }

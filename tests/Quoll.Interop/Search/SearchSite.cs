@@ -56,9 +56,10 @@ internal sealed class SearchSite : IAsyncDisposable
         new EnsemblePlan(ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll)
         {
             Leader = LoadPlan.Servers,
+            Timing = Timeouts.Shipped,
             Settings =
             [
-                $"tickTime={TickTime}", "initLimit=10", "syncLimit=5", "snapCount=100000", "preAllocSize=65536",
+                $"tickTime={TickTime}", "snapCount=100000", "preAllocSize=65536",
                 "admin.enableServer=true", "admin.serverAddress=127.0.0.1",
             ],
             OwnSettings = number =>

@@ -106,7 +106,7 @@ public sealed class AdvisoryTests : IDisposable
     [Fact]
     public async Task CVE_2026_59969_servers_check_each_others_host_names_also_in_FIPS_mode()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(2,
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(2,
         [
             "sslQuorum=true", $"ssl.quorum.keyStore.location={_authority.Issue("CN=zk", ["127.0.0.1"])}",
             $"ssl.quorum.trustStore.location={_authority.Trust}", "fips-mode=true",
@@ -181,7 +181,7 @@ public sealed class AdvisoryTests : IDisposable
     [Fact]
     public async Task CVE_2026_24281_a_server_does_not_take_the_reverse_name_of_a_member_for_its_address()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(2,
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(2,
         [
             "sslQuorum=true", $"ssl.quorum.keyStore.location={_authority.Issue("CN=zk", ["127.0.0.1"])}",
             $"ssl.quorum.trustStore.location={_authority.Trust}",

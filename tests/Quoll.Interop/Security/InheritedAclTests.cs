@@ -23,7 +23,7 @@ public sealed class InheritedAclTests
     public async Task Clients_of_all_members_inherit_and_doctor_fails_until_the_voters_agree()
     {
         await using var ensemble = await EnsembleRun.StartAsync(
-            EnsemblePlan.Quick(2) with { Observers = [ServerKind.Quoll], NamesClientPorts = true });
+            EnsemblePlan.Of(2) with { Observers = [ServerKind.Quoll], NamesClientPorts = true });
         var leader = await ensemble.LeaderAsync();
         var shell = new QuollShell(leader.Address);
         await ReloadAsync(leader, Key);

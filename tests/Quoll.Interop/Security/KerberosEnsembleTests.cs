@@ -33,7 +33,7 @@ public sealed class KerberosEnsembleTests(TestRealm realm) : IClassFixture<TestR
     [InlineData("alice")]
     public async Task A_ticket_of_another_host_or_without_a_host_is_refused(string principal)
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, Settings(Member)) with
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(3, Settings(Member)) with
         {
             Environment = _ => realm.Environment,
         });
@@ -56,7 +56,7 @@ public sealed class KerberosEnsembleTests(TestRealm realm) : IClassFixture<TestR
     {
         const string Canonical = "zkquorum/localhost";
         await using var ensemble = await EnsembleRun.StartAsync(
-            EnsemblePlan.Quick(2, [.. Settings(Canonical, Canonical), "kerberos.canonicalizeHostNames=true"]) with
+            EnsemblePlan.Of(2, [.. Settings(Canonical, Canonical), "kerberos.canonicalizeHostNames=true"]) with
             {
                 Environment = _ => realm.Environment,
             });
@@ -69,7 +69,8 @@ public sealed class KerberosEnsembleTests(TestRealm realm) : IClassFixture<TestR
     [Keys("quorum.auth.kerberos.servicePrincipal")]
     public async Task A_server_does_not_start_if_the_key_server_does_not_know_the_service_of_the_ensemble()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(2) with { Environment = _ => realm.Environment });
+        await using var ensemble = await EnsembleRun.StartAsync(
+            EnsemblePlan.Of(2) with { Environment = _ => realm.Environment });
         var server = ensemble.Servers[1];
         await server.StopAsync();
 

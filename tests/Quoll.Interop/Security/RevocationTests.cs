@@ -61,7 +61,7 @@ public sealed class RevocationTests
         using var authority = await OpenSslAuthority.StartAsync();
         var (good, stolen) = await IssueBothAsync(authority, key);
         await using var ensemble = await EnsembleRun.StartAsync(
-            EnsemblePlan.Quick(2, [OneThread, "sslQuorum=true", .. Settings("ssl.quorum.", key, good, authority)]));
+            EnsemblePlan.Of(2, [OneThread, "sslQuorum=true", .. Settings("ssl.quorum.", key, good, authority)]));
         await ensemble.ExplainAsync(async () =>
         {
             var second = ensemble.Servers[1];

@@ -27,6 +27,7 @@ public sealed class SaslEnsembleTests : IDisposable
             Settings = [.. Settings(file), "fips-mode=false"],   // otherwise Apache 3.9.4 uses no passwords
             Environment = _ => new Dictionary<string, string> { ["JAVA_TOOL_OPTIONS"] = $"-Djava.security.auth.login.config={file}" },
             Leader = 3,
+            Timing = Timeouts.Failover,
         });
         await ensemble.ExplainAsync(async () =>
         {
@@ -49,7 +50,7 @@ public sealed class SaslEnsembleTests : IDisposable
     public async Task A_server_that_does_not_log_in_or_has_a_wrong_password_is_refused()
     {
         await using var ensemble = await EnsembleRun.StartAsync(
-            EnsemblePlan.Quick(3, Settings(JaasFile("quorumsecret"))) with { FollowersServeObservers = true });
+            EnsemblePlan.Of(3, Settings(JaasFile("quorumsecret"))) with { FollowersServeObservers = true });
         await ensemble.ExplainAsync(async () =>
         {
             var leader = await ensemble.LeaderAsync();
@@ -78,7 +79,7 @@ public sealed class SaslEnsembleTests : IDisposable
     {
         var file = JaasFile("right");
         File.WriteAllText(file, File.ReadAllText(file).Replace("password=\"right", "password=\"wrong", StringComparison.Ordinal));
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(2));
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(2));
         var server = ensemble.Servers[1];
         await server.StopAsync();
 
@@ -97,7 +98,7 @@ public sealed class SaslEnsembleTests : IDisposable
     public async Task A_server_does_not_log_in_at_an_address_that_a_stranger_has_named()
     {
         string[] settings = [.. Settings(JaasFile("quorumsecret")), "quorum.auth.serverRequireSasl=false"];
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, settings));
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(3, settings));
         await ensemble.ExplainAsync(async () =>
         {
             using var trap = new TcpListener(IPAddress.Loopback, 0);

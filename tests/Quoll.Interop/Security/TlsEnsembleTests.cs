@@ -19,6 +19,7 @@ public sealed class TlsEnsembleTests : IDisposable
         {
             Settings = [.. Settings("127.0.0.1"), "sslQuorum=true"],
             Leader = 3,
+            Timing = Timeouts.Failover,
         });
         await ensemble.ExplainAsync(async () =>
         {
@@ -40,7 +41,7 @@ public sealed class TlsEnsembleTests : IDisposable
     [Keys("portUnification")]
     public async Task An_ensemble_moves_from_plain_to_TLS_while_clients_write()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, Settings("127.0.0.1")));
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Failover(3, Settings("127.0.0.1")));
         await ensemble.ExplainAsync(async () =>
         {
             await using var load = await RoamingLoad.BeginAsync(ensemble, clients: 2);
@@ -69,7 +70,7 @@ public sealed class TlsEnsembleTests : IDisposable
         using var nextRoot = new TestAuthority("Next CA");
         using TestAuthority issuer = new("Issuer", _authority), nextIssuer = new("Next issuer", nextRoot);
         var (key, trust) = (issuer.Issue("CN=server", ["localhost"]), _authority.Trust);
-        var plan = EnsemblePlan.Quick(
+        var plan = EnsemblePlan.Of(
             3, "sslQuorum=true", $"ssl.quorum.keyStore.location={key}", $"ssl.quorum.trustStore.location={trust}");
         Action[] steps =
         [
@@ -102,7 +103,7 @@ public sealed class TlsEnsembleTests : IDisposable
     public async Task Servers_that_ask_for_no_certificates_form_an_ensemble()
     {
         await using var ensemble = await EnsembleRun.StartAsync(
-            EnsemblePlan.Quick(2, [.. Settings("127.0.0.1"), "sslQuorum=true", "ssl.quorum.clientAuth=none"]));
+            EnsemblePlan.Of(2, [.. Settings("127.0.0.1"), "sslQuorum=true", "ssl.quorum.clientAuth=none"]));
 
         await ensemble.Servers[0].UntilSaidAsync("anybody can join as a server");
         await ensemble.AgreeAsync();
@@ -111,7 +112,8 @@ public sealed class TlsEnsembleTests : IDisposable
     [Fact]
     public async Task A_certificate_that_names_another_host_cannot_join()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, [.. Settings("127.0.0.1"), "sslQuorum=true"]));
+        await using var ensemble = await EnsembleRun.StartAsync(
+            EnsemblePlan.Of(3, [.. Settings("127.0.0.1"), "sslQuorum=true"]));
         await ensemble.ExplainAsync(async () =>
         {
             var third = ensemble.Servers[2];
@@ -132,7 +134,8 @@ public sealed class TlsEnsembleTests : IDisposable
     public async Task Neither_the_owner_of_another_certificate_nor_a_server_without_TLS_can_join_at_any_port()
     {
         var settings = (string[])[.. Settings("127.0.7.1", "127.0.7.2", "127.0.7.3"), "sslQuorum=true"];
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, settings) with { FollowersServeObservers = true });
+        await using var ensemble = await EnsembleRun.StartAsync(
+            EnsemblePlan.Of(3, settings) with { FollowersServeObservers = true });
         await ensemble.ExplainAsync(async () =>
         {
             var leader = await ensemble.LeaderAsync();
@@ -169,7 +172,7 @@ public sealed class TlsEnsembleTests : IDisposable
     public async Task A_stop_does_not_warn_of_the_connections_and_ports_that_it_closes(string transport)
     {
         await using var ensemble = await EnsembleRun.StartAsync(
-            EnsemblePlan.Quick(2, [.. Settings("127.0.0.1"), "sslQuorum=true", transport]));
+            EnsemblePlan.Of(2, [.. Settings("127.0.0.1"), "sslQuorum=true", transport]));
         var leader = await ensemble.LeaderAsync();
         using var silent = await RawClient.DialAsync(ensemble.ElectionPort(leader));
         using var begun = await RawClient.DialAsync(ensemble.QuorumPort(leader));

@@ -16,6 +16,9 @@ internal class ServerGroup(
 
     public string Output => string.Join('\n', _owned.Select(each => $"== server {each.Number}\n{each.Server.Output}"));
 
+    /// <summary>One of the sets of <see cref="Timeouts"/>, for the servers that <c>Begin</c> starts.</summary>
+    public string[] Timing { get; init; } = Timeouts.Patient;
+
     /// <summary>The machine that was last added with each number.</summary>
     protected Dictionary<int, Machine> Machines { get; } = [];
 
@@ -42,7 +45,7 @@ internal class ServerGroup(
     public void Begin(Machine machine, params Machine[] list)
     {
         var settings = settingsOf?.Invoke(machine.Entry.Host) ?? [];
-        machine.Server.Configure(["initLimit=20", "syncLimit=10", .. settings, .. list.Select(each => each.Line)]);
+        machine.Server.Configure([.. Timing, .. settings, .. list.Select(each => each.Line)]);
         machine.Server.Begin();
     }
 

@@ -89,7 +89,10 @@ internal sealed class ServerProcess : IAsyncDisposable
             File.Copy(file, Path.Combine(VersionDirectory, Path.GetFileName(file)));
     }
 
-    /// <summary>Rewrites zoo.cfg, which takes effect at the next start.</summary>
+    /// <summary>
+    /// Rewrites zoo.cfg, which takes effect at the next start. The server grants long sessions, unless the settings
+    /// have a <c>tickTime</c> or a <c>maxSessionTimeout</c>.
+    /// </summary>
     public void Configure(IEnumerable<string> settings)
     {
         string[] always =
@@ -106,7 +109,11 @@ internal sealed class ServerProcess : IAsyncDisposable
         var given = settings.ToList();
         var lines = always.Where(line => !given.Exists(own => own.Split('=')[0] == line.Split('=')[0])).Concat(given).ToList();
         if (!lines.Exists(line => line.StartsWith("tickTime=", StringComparison.Ordinal)))
-            lines.Add("tickTime=500");
+        {
+            lines.Add(Timeouts.Tick);
+            if (!lines.Exists(line => line.Contains("maxSessionTimeout=", StringComparison.Ordinal)))
+                lines.Add(Timeouts.LongSessions);
+        }
 
         File.WriteAllLines(_home.File("zoo.cfg"), lines);
     }
@@ -263,18 +270,22 @@ internal sealed class ServerProcess : IAsyncDisposable
 
     public Task<string> AskAsync(string word) => RawClient.AskWordAsync(EndPoint, word);
 
-    /// <summary>The mode that <c>srvr</c> shows; empty if the server does not serve.</summary>
-    public async Task<string> ModeAsync()
+    /// <summary>For polling: returns an empty text if the server is down, or does not answer soon.</summary>
+    public async Task<string> ProbeAsync(string word)
     {
         try
         {
-            return (await AskAsync("srvr")).Split("\nMode: ") is [_, var rest] ? rest.Split('\n')[0] : "";
+            return await RawClient.AskWordAsync(EndPoint, word, TimeSpan.FromSeconds(5));
         }
         catch (Exception e) when (e is IOException or SocketException or OperationCanceledException)
         {
             return "";
         }
     }
+
+    /// <summary>The mode that <c>srvr</c> shows; empty if the server does not serve.</summary>
+    public async Task<string> ModeAsync() =>
+        (await ProbeAsync("srvr")).Split("\nMode: ") is [_, var rest] ? rest.Split('\n')[0] : "";
 
     public ValueTask DisposeAsync()
     {

@@ -6,7 +6,6 @@ using static Quoll.Interop.Recipes.Faults;
 namespace Quoll.Interop.Sessions;
 
 /// <summary>More events than a client reads.</summary>
-[Collection(nameof(Undisturbed))]
 public sealed class WatchStormTests(RecipeServers servers)
 {
     private const int Buffer = 100;

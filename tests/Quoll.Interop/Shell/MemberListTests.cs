@@ -166,7 +166,7 @@ public sealed class MemberListTests : IAsyncDisposable
         var at = _lan.PlaceOf(place) with { Port = 2181, Program = program };
         var server = _servers.Add(id, ServerProcess.Create(ServerKind.Quoll, at)).Server;
         string[] tls = _form == MemberListForm.TlsPort ? ["secureClientPort=2281", .. StoresOf(place)] : [];
-        server.Configure(["initLimit=20", "syncLimit=10", "clientPortAddress=0.0.0.0", .. tls, .. settings]);
+        server.Configure([.. Timeouts.Patient, "clientPortAddress=0.0.0.0", .. tls, .. settings]);
         server.Begin();
     }
 

@@ -112,7 +112,7 @@ public sealed class SurveyTests
     public async Task Only_those_who_may_read_the_configuration_get_the_members()
     {
         const string Refusal = "permission denied to list the ensemble's members\n";
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3));
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(3));
         await using var closed = await ServerProcess.StartAsync(
             ServerKind.Quoll, "enforce.auth.enabled=true", "enforce.auth.schemes=digest");
         var server = ensemble.Servers[0];

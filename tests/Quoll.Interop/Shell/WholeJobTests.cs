@@ -11,6 +11,9 @@ namespace Quoll.Interop.Shell;
 [UnsupportedOSPlatform("windows")]
 public sealed class WholeJobTests : IAsyncLifetime
 {
+    // For a holder whose server is killed: it loses its lock within this time.
+    private const int MortalSessionMs = 4000;
+
     // A worker writes its process id to the file of its name, and says that it runs.
     private const string Worker = """
         echo $$ > "$1.pid"
@@ -50,7 +53,7 @@ public sealed class WholeJobTests : IAsyncLifetime
     [InlineData("(trap '' TERM; while :; do sh worker w; done) & wait")]
     public async Task A_lost_lock_ends_the_whole_job(string script)
     {
-        using var holder = Start("lock", script);
+        using var holder = Start("lock", script, MortalSessionMs);
         await holder.ExpectAsync("w runs");
 
         _server.Kill();
@@ -68,7 +71,7 @@ public sealed class WholeJobTests : IAsyncLifetime
     {
         Prerequisites.RequireNamespaces();
         File.SetUnixFileMode(_files.Path, (UnixFileMode)0b111_111_111);
-        using var holder = Start("lock", script);
+        using var holder = Start("lock", script, MortalSessionMs);
         await holder.ExpectAsync("w runs");
 
         _server.Kill();
@@ -201,8 +204,9 @@ public sealed class WholeJobTests : IAsyncLifetime
         Assert.Equal(1, await leader.EndAsync());
     }
 
-    private ClientProgram Start(string command, string script) =>
-        ClientProgram.Start(InFolder("""exec "$0" "$1" /job --timeout 4s -- sh -c "$2" 2>&1""", command, script));
+    private ClientProgram Start(string command, string script, int sessionMs = RawClient.LongSessionMs) =>
+        ClientProgram.Start(
+            InFolder($"""exec "$0" "$1" /job --timeout {sessionMs}ms -- sh -c "$2" 2>&1""", command, script));
 
     private ProcessStartInfo InFolder(string line, params string[] words) =>
         new("sh", ["-c", line, ServerCommand.QuollProgram, .. words])

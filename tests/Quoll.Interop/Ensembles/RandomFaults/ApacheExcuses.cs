@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using Quoll.Interop.Servers;
 
@@ -52,15 +51,8 @@ internal sealed partial class ApacheExcuses(EnsembleRun ensemble)
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(500));
         while (!stop.IsCancellationRequested && await pace.WaitForNextTickAsync(CancellationToken.None))
         {
-            try
-            {
-                if (Leading().Match(await server.AskAsync("srvr")) is { Success: true } leading)
-                    _leaders[Convert.ToInt64(leading.Groups["zxid"].Value, 16) >> 32] = server;
-            }
-            catch (Exception e) when (e is IOException or SocketException or OperationCanceledException)
-            {
-                // A fault has hit this server.
-            }
+            if (Leading().Match(await server.ProbeAsync("srvr")) is { Success: true } leading)
+                _leaders[Convert.ToInt64(leading.Groups["zxid"].Value, 16) >> 32] = server;
         }
     }
 

@@ -9,10 +9,9 @@ namespace Quoll.Interop.Ensembles.RandomFaults;
 /// <summary>Causes faults in an ensemble that has one observer.</summary>
 internal sealed class FaultInjector(EnsembleRun ensemble, Lan lan, FaultyDisk[] disks, Action<string> note)
 {
-    /// <summary>The times are those of the packaged configuration.</summary>
-    public static readonly string[] Settings =
-        ["tickTime=2000", "initLimit=10", "syncLimit=5", "snapCount=3000", "reconfigEnabled=true"];
+    public static readonly string[] Settings = ["snapCount=3000", "reconfigEnabled=true"];
 
+    /// <summary>That of <see cref="Timeouts.Shipped"/>.</summary>
     public static readonly TimeSpan SyncLimit = TimeSpan.FromSeconds(10);
 
     private const string Drop = "drop";

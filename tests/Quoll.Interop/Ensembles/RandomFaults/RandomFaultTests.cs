@@ -63,6 +63,7 @@ public sealed class RandomFaultTests : IDisposable
     private EnsemblePlan PlanOn(Lan lan) => new([.. Enumerable.Range(1, Voters).Select(KindOf)])
     {
         Observers = [KindOf(Voters + 1)],
+        Timing = Timeouts.Shipped,
         Settings = FaultInjector.Settings,
         NamesClientPorts = true,
         Places = number => lan.PlaceOf(number) with { Program = ProgramAt(number) },
