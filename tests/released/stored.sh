@@ -1,10 +1,11 @@
 #!/bin/bash
 # The files that a release stores. Both commands need a network of their own, in which the default ports are free.
-#   stored.sh write PROGRAM ARCHIVE   lets the release's program write each kind of file that it knows
-#   stored.sh check PROGRAM ARCHIVE   checks that a later program reads in them what the release has read
+#   stored.sh write PROGRAM ARCHIVE APPLICATION   lets the release's programs write each kind of file that they know
+#   stored.sh check PROGRAM ARCHIVE APPLICATION   checks that later programs read in them what the release has read
+# APPLICATION is the program of tests/Quoll.EmbeddedHost, from the same build as PROGRAM.
 set -euo pipefail
 here=$(dirname "$(realpath "$0")")
-quoll=$(realpath "$2") archive=$(realpath "$3") work=$(mktemp -d)
+quoll=$(realpath "$2") archive=$(realpath "$3") application=$(realpath "$4") work=$(mktemp -d)
 trap 'jobs -p | xargs --no-run-if-empty kill -9; cat "$work/log"; rm -rf "$work"' EXIT
 cd "$work"
 touch log
@@ -12,10 +13,11 @@ ip link set lo up
 export TZ=UTC
 
 # The digest is that of super:secret.
+settings=(clientPort=2181 tickTime=2000 initLimit=10 syncLimit=5 preAllocSize=64 snapCount=70 admin.enableServer=false
+  extendedTypesEnabled=true DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4=)
+
 start() { # data directory, then further lines
-  printf '%s\n' "dataDir=$1" clientPort=2181 tickTime=2000 initLimit=10 syncLimit=5 preAllocSize=64 snapCount=70 \
-    admin.enableServer=false extendedTypesEnabled=true \
-    DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4= "${@:2}" > "${file:-zoo.cfg}"
+  printf '%s\n' "dataDir=$1" "${settings[@]}" "${@:2}" > "${file:-zoo.cfg}"
   "$quoll" serve "${file:-zoo.cfg}" >> log 2>&1 &
 }
 
@@ -36,6 +38,17 @@ crash() {
 }
 
 ask() { "$quoll" "$@" --auth digest:super:secret --timeout 40; }
+
+# Creates znodes of each kind below /app.
+fill() { # number of sequential znodes
+  {
+    printf '%s\n' 'create /app' 'create /app/grüße ünï' 'create /app/bytes' 'set -b /app/bytes AP+A' \
+      'create /app/closed secret digest:ann:qvKDIbb8xyBJFpPANn6w+6Ikke4=:rw,ip:10.0.0.0/8:r' \
+      'create -c /app/container' 'create /app/container/child' 'create -t 1000000000000 /app/ttl' \
+      'setquota -n 1000 /app'
+    seq --format 'create -s /app/item- %g' "$1"
+  } | ask shell
+}
 
 # Prints the data, stat and ACL of each znode.
 describe() { ask ls -R /app | LC_ALL=C sort | sed 's/.*/get -s -b &\ngetAcl &/' | ask shell; }
@@ -165,15 +178,72 @@ check_init() {
   as_client secure/clients/billing whoami | grep CN=billing
   crash
 
-  # Such a folder would not install the list of revoked certificates. The command prints the steps that change that.
+  grep revokedCertificatesFile secure/servers/localhost/zoo.cfg || prepare_for_revocation
+  "$quoll" init secure --revoke app
+  is_locked_out app released-app
+}
+
+# A folder of 0.2.1459 would not install the list of revoked certificates. The command prints the steps to change that.
+prepare_for_revocation() {
   if "$quoll" init secure --revoke app 2> steps; then echo "--revoke has no effect, but succeeded" >> log; return 1; fi
   "$quoll" init secure --renew --days 30 2>&1 | grep 'Warning: No key is locked out yet'
   grep '^  ' steps | sh -e
-  "$quoll" init secure --revoke app
+}
+
+# The server accepts the client's present key, and gives the revocation as its reason for rejecting the old one.
+is_locked_out() { # client, folder of its old key
+  local lines
+  lines=$(wc --lines < log)
   start_secure
-  as_client secure/clients/app create /app/revoked
-  if as_client released-app health --ready; then echo "the revoked key is accepted" >> log; return 1; fi
-  grep 'CN=app, is revoked' log
+  as_client "secure/clients/$1" create -s "/$1/admitted-"
+  if as_client "$2" health --ready; then echo "the revoked key in $2 is accepted" >> log; return 1; fi
+  await awk "NR > $lines && /CN=$1, is revoked/ { found = 1 } END { exit !found }" log
+  crash
+}
+
+write_revoked() {
+  "$quoll" init secure --clients orders
+  start_secure
+  as_client secure/clients/admin create /orders kept x509:CN=orders:cdrwa
+  as_client secure/clients/orders get /orders
+  crash
+  cp -r secure/clients/orders stolen
+  "$quoll" init secure --revoke orders
+  is_locked_out orders stolen
+}
+
+# The server reads its released copy of the list. Then init reads the folder's list, from which it restores that copy.
+check_revoked() {
+  is_locked_out orders stolen
+  rm secure/servers/localhost/revoked-certificates
+  "$quoll" init secure
+  is_locked_out orders stolen
+}
+
+start_embedded() {
+  DOTNET_EnableDiagnostics=0 "$application" --hostBuilder:reloadConfigOnChange=false \
+    --Quoll:dataDir=embedded --Quoll:standaloneEnabled=true "${settings[@]/#/--Quoll:}" >> log 2>&1 &
+}
+
+# There are enough transactions for a snapshot, and the last ones are only in the log.
+write_embedded() {
+  start_embedded
+  fill 100
+  await compgen -G 'embedded/version-2/snapshot.[1-9a-f]*'
+  ask multi 'set /app/ttl later' 'delete /app/item-0000000010'
+  describe > embedded.txt
+  crash
+}
+
+# Both an application and the program open the released directory, each from a copy that the other has not changed.
+check_embedded() {
+  cp -r embedded moved-out
+  start_embedded
+  describe | diff embedded.txt -
+  ask create /app/later
+  crash
+  start moved-out
+  describe | diff embedded.txt -
   crash
 }
 
@@ -206,13 +276,7 @@ check_killed_copies() {
 
 write() {
   start data
-  {
-    printf '%s\n' 'create /app' 'create /app/grüße ünï' 'create /app/bytes' 'set -b /app/bytes AP+A' \
-      'create /app/closed secret digest:ann:qvKDIbb8xyBJFpPANn6w+6Ikke4=:rw,ip:10.0.0.0/8:r' \
-      'create -c /app/container' 'create /app/container/child' 'create -t 1000000000000 /app/ttl' \
-      'setquota -n 1000 /app'
-    seq --format 'create -s /app/item- %g' 40
-  } | ask shell
+  fill 40
   if "$quoll" --help | grep '^ *backup '; then ask backup backups --data zoo.cfg; fi
   ask multi 'set /app/ttl later' 'delete /app/item-0000000010'
   [ ! -d backups ] || ask backup backups --data zoo.cfg
@@ -229,6 +293,7 @@ write() {
   if "$quoll" --help | grep '^ *rejoin '; then write_histories; fi
   if "$quoll" --help | grep '^ *undelete '; then write_counter; write_mark; fi
   if "$quoll" --help | grep '^ *init '; then write_init; write_killed_copies; fi
+  if "$quoll" init --help | grep -e --revoke; then write_revoked; write_embedded; fi
   tar --create --gzip --numeric-owner --file="$archive" --exclude=./log --exclude='./zoo.cfg*' .
 }
 
@@ -252,8 +317,12 @@ check() {
   [ ! -d voter1 ] || check_histories
   [ ! -d counter ] || check_counter
   [ ! -d marked1 ] || check_mark
+  [ ! -d stolen ] || check_revoked
   [ ! -d secure ] || check_init
+  # A renewal and a further revocation keep the released line of the list.
+  [ ! -d stolen ] || is_locked_out orders stolen
   [ ! -d killed ] || check_killed_copies
+  [ ! -d embedded ] || check_embedded
 }
 
 case $1 in

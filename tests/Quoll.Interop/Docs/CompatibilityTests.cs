@@ -1,22 +1,27 @@
 using System.Diagnostics;
+using System.Text.RegularExpressions;
 using Quoll.Interop.Clients;
+using Quoll.Interop.Embedded;
 using Quoll.Interop.Packages;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Docs;
 
 /// <summary>Compares the libraries with each release's, opens its files, and replays its transcripts.</summary>
-public sealed class CompatibilityTests
+public sealed partial class CompatibilityTests
 {
     private static readonly string Releases = Path.Combine(NewUser.Root, "tests/released");
+
+    private static readonly string LastCommit =
+        RowOfRelease().Matches(File.ReadAllText(Path.Combine(NewUser.Root, "RELEASING.md")))[^1].Groups[1].Value;
 
     public static TheoryData<string> Commits =>
         [.. new DirectoryInfo(Releases).GetDirectories().Select(folder => folder.Name)];
 
-    public static TheoryData<string> RecordedCommits =>
+    public static TheoryData<string> OlderRecordedCommits =>
     [
         .. new DirectoryInfo(Releases).GetDirectories()
-            .Where(folder => folder.GetFiles("*.transcript").Length > 0)
+            .Where(folder => folder.Name != LastCommit && folder.GetFiles("*.transcript").Length > 0)
             .Select(folder => folder.Name),
     ];
 
@@ -53,16 +58,23 @@ public sealed class CompatibilityTests
     public async Task What_a_release_has_stored_opens_whole(string commit)
     {
         Prerequisites.RequireNamespaces();
-        string[] check = ["check", ServerCommand.QuollProgram, $"{Releases}/{commit}/stored.tar.gz"];
+        string[] check = ["check", ServerCommand.QuollProgram, $"{Releases}/{commit}/stored.tar.gz", Application.Path];
 
         var run = await PackagingScript.RunAsync(new("unshare", ["--net", $"{Releases}/stored.sh", .. check]));
 
         Assert.True(run.ExitCode == 0, run.Errors + run.Output);
     }
 
+    [Fact]
+    public Task The_commands_and_configurations_of_the_last_release_give_the_recorded_results() =>
+        ReplayAsync(LastCommit);
+
     [Theory]
-    [MemberData(nameof(RecordedCommits))]
-    public async Task The_commands_and_configurations_of_a_release_give_the_recorded_results(string commit)
+    [MemberData(nameof(OlderRecordedCommits))]
+    public Task The_commands_and_configurations_of_a_release_give_the_recorded_results(string commit) =>
+        ReplayAsync(commit);
+
+    private static async Task ReplayAsync(string commit)
     {
         Prerequisites.RequireNamespaces();
         Prerequisites.Require("curl", "openssl", "python3");
@@ -80,4 +92,7 @@ public sealed class CompatibilityTests
 
     private static ClientProgram DotNet(params string[] arguments) =>
         ClientProgram.StartBuild(new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = NewUser.Root });
+
+    [GeneratedRegex(@"^\| [0-9.]+ \| ([0-9a-f]{7,}) \|", RegexOptions.Multiline)]
+    private static partial Regex RowOfRelease();
 }

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The scenarios of the archive, which is in ./new. The one in ./old has the last release's program.
+# The scenarios of the archive, which is in ./new. That of the last release is in ./old.
 
 # Root's umask is strict, as on many hardened machines.
 install_archive() (
@@ -47,10 +47,12 @@ archive_after_reboot() {
   systemctl is-active quoll-backup.timer
   systemctl start quoll-backup
 
-  # Only the newer archive has this file.
-  [ -e /usr/share/doc/quoll/NOTICES.txt ]
-  install_archive old
-  [ ! -e /usr/share/doc/quoll/NOTICES.txt ]
+  # Each installer removes a file that only the version before it has installed.
+  for version in old new; do
+    (cd / && touch usr/share/quoll/obsolete && sha256sum usr/share/quoll/obsolete >> usr/share/quoll/installed-files)
+    install_archive $version
+    [ ! -e /usr/share/quoll/obsolete ]
+  done
 
   /usr/share/quoll/uninstall
   fails pgrep --exact quoll
@@ -87,8 +89,10 @@ scenario_archive_refusals() {
   configure maxClientCnxns=7
   { dpkg --install new/*.deb 2>&1 || true; } | shows 'First run /usr/share/quoll/uninstall'
 
-  # The last release's package does not know the archive.
+  # Packages up to 0.2.1459 do not look for the archive's list of files, so they install over the archive.
+  mv /usr/share/quoll/installed-files /root
   dpkg --install --force-confold old/*.deb
+  mv /root/installed-files /usr/share/quoll
   grep -x maxClientCnxns=7 /etc/quoll/zoo.cfg
   fails /usr/share/quoll/uninstall
   is_refused "Quoll's Debian package"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Runs a scenario of scenarios.sh on a newly booted Debian: run.sh DEBIAN PACKAGE RELEASED_PACKAGE SCENARIO
-# DEBIAN is the result of debian.sh. The archive lies beside PACKAGE. Run this in the root of the checkout.
+# DEBIAN is the result of debian.sh. An archive lies beside each package. Run this in the root of the checkout.
 set -euo pipefail
 umask 022
 files=$(mktemp --directory)
@@ -13,8 +13,7 @@ cp --recursive --parents tests/{platforms,Quoll.Interop/Manual} packaging/servic
   "$files/quoll"
 if [[ $4 == archive* ]]; then
   cp "${2%/*}"/quoll-*-linux-"$(dpkg --print-architecture)".tar.gz "$files/quoll/new"
-  dpkg-deb --extract "$3" "$files/released"
-  COMPRESSION=1 packaging/archive/build.sh "$files/quoll/old" "$files/released/usr/bin/quoll"
+  cp "${3%/*}"/quoll-*-linux-"$(dpkg --print-architecture)".tar.gz "$files/quoll/old"
 fi
 [ "$4" != s3 ] || cp "$(command -v minio)" "$files"
 
