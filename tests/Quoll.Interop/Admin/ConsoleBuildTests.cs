@@ -31,7 +31,7 @@ public sealed class ConsoleBuildTests(ConsoleCopy copy)
         Prerequisites.Require("chromium");
         await copy.InstallAsync();
         int[] ports = [LoopbackPorts.Free(), LoopbackPorts.Free(), LoopbackPorts.Free()];
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3) with
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(3) with
         {
             NamesClientPorts = true,
             OwnSettings = number => ["admin.enableServer=true", $"admin.serverPort={ports[number - 1]}"],

@@ -60,7 +60,7 @@ public sealed class ConsoleTests : IAsyncLifetime
     public async Task The_page_has_the_overview_in_it_but_does_not_wait_for_a_silent_server()
     {
         var port = LoopbackPorts.Free();
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3) with
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(3) with
         {
             NamesClientPorts = true,
             OwnSettings = number => number == 1 ? ["admin.enableServer=true", $"admin.serverPort={port}"] : [],

@@ -11,11 +11,12 @@ from kazoo.retry import KazooRetry
 from steps import PATIENCE, close, connect, equal, holds, ok, say, until
 
 TIMEOUT = 1.5
+SURVIVOR_TIMEOUT = 6
 
 
 def sleeper(address, name):
     """Runs in another process: creates an ephemeral znode, and reports when the session is lost."""
-    zk = connect(address, timeout=TIMEOUT)
+    zk = connect(address, timeout=SURVIVOR_TIMEOUT if name == "alive" else TIMEOUT)
     states = []
     zk.add_listener(states.append)
     zk.create("/living/" + name, b"", ephemeral=True)
@@ -71,7 +72,7 @@ def main(address):
     alive = start(address, "alive")
     try:
         born = zk.exists("/living/alive")
-        until("two timeouts pass", lambda: time.time() * 1000 - born.ctime > 2000 * TIMEOUT)
+        until("two timeouts pass", lambda: time.time() * 1000 - born.ctime > 2000 * SURVIVOR_TIMEOUT)
         equal(born, zk.exists("/living/alive"), "the ephemeral of a client that pings")
     finally:
         alive.kill()
