@@ -9,6 +9,7 @@ Usage:
   ./release.sh [TAG]       builds and tries all files of a release, in artifacts/release/VERSION; publishes nothing
   ./release.sh --version   prints the version of this commit; its tag is vVERSION
 
+It first runs "./test.sh full", unless that has passed on this commit in this checkout.
 A release needs Debian 12 on x64, root rights, the .NET SDK, and micromamba. It installs missing Debian packages.
 END
 }
@@ -44,6 +45,12 @@ command -v micromamba > /dev/null || refuse "install micromamba, which fetches g
 
 . tests/tiers/common.sh
 . tests/tiers/packages.sh
+
+# CI runs only a selection of the tests. A pass of this commit in this checkout is not repeated.
+if ! grep --quiet --no-messages --line-regexp "$(git rev-parse HEAD)" "$full_pass"; then
+  CI=true ./test.sh full || refuse "a release needs a pass of ./test.sh full"
+fi
+
 install "${compilers[@]}" clang lld libgcc-12-dev-arm64-cross binutils jq python3 qemu-user
 install adduser apache2-utils curl docker-registry iproute2 openssl procps skopeo systemd systemd-container unzip
 install_from_conda helm kubernetes-helm

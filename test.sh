@@ -9,9 +9,12 @@ Usage:
   ./test.sh           the tier server: the unit tests, the simulator, and real servers with failovers and crashes
   ./test.sh quick     the unit tests; needs only the .NET SDK
   ./test.sh lint      the format of C# files, and the linters of scripts and workflows
-  ./test.sh full      the tiers lint, server, compatibility and delivery, which CI runs for each change
+  ./test.sh features  a fixed selection of tests that reaches each part of the product; CI runs it after server and lint
+  ./test.sh extended  the other tests: the long ones, and the repetitions on Apache's server
+  ./test.sh full      the tiers server, lint, features and extended; a release requires it
   ./test.sh [--no-build] TIER...
                       some of those four; with --no-build, they test what the previous run has built
+  ./test.sh install   only installs the Debian packages of those four
   ./test.sh systems   the program for Windows, arm64 and old processors, in emulators; needs Debian 12 on x64
   ./test.sh apache39  mixed ensembles, data directories and replies beside Apache 3.9.4; also needs micromamba
   ./test.sh applications
@@ -31,7 +34,8 @@ Usage:
                       run meanwhile
 
 On Debian or Ubuntu, a tier first installs the packages that it needs, without starting or enabling their services.
-The last lines list what was left out. With CI=true, leaving anything out is a failure.
+The last lines list what was left out, and what failed. With CI=true, leaving anything out is a failure.
+The logs and the time of each test are kept in artifacts/tests.
 END
 }
 
@@ -45,17 +49,31 @@ case " $* " in *" -h "* | *" --help "*) usage; exit 0 ;; esac
 tier=${1:-server}
 [ $# -eq 0 ] || shift
 case $tier in
-  quick | full | systems | apache39 | applications) [ $# -eq 0 ] || refuse "the $tier tier takes no arguments" ;;
-  lint | server | compatibility | delivery | --no-build) ;;
+  quick | full | install | systems | apache39 | applications)
+    [ $# -eq 0 ] || refuse "the $tier tier takes no arguments"
+    ;;
+  server | lint | features | extended) ;;
+  --no-build) [[ ${1:-} =~ ^(server|lint|features|extended)$ ]] || refuse "--no-build needs the name of a tier" ;;
   faults | platforms | bench | nightly) ;;
   *) refuse "there is no tier '$tier'" ;;
 esac
 command -v dotnet > /dev/null || { echo "test.sh: install the .NET 10 SDK, and put dotnet on the PATH" >&2; exit 2; }
 
 . tests/tiers/common.sh
+if [ "$tier" = --no-build ]; then keep_logs_in "artifacts/tests/$1"; else keep_logs_in "artifacts/tests/$tier"; fi
 case $tier in
   quick) . tests/tiers/quick.sh ;;
-  full) . tests/tiers/full.sh lint server compatibility delivery ;;
+  full)
+    tested=$(clean_commit)
+    . tests/tiers/full.sh server lint features extended
+    ;;
+  install)
+    . tests/tiers/packages.sh
+    obstacle=$(why_no_installation)
+    [ -z "$obstacle" ] || refuse "no packages can be installed, because $obstacle"
+    install "${compilers[@]}"
+    install "${all_packages[@]}"
+    ;;
   systems) . tests/tiers/systems.sh ;;
   apache39) . tests/tiers/apache39.sh ;;
   applications) . tests/tiers/applications.sh ;;
@@ -69,3 +87,4 @@ case $tier in
   *) . tests/tiers/full.sh "$tier" "$@" ;;
 esac
 finish
+if [ "$tier" = full ] && is_whole_pass && [ "$tested" = "$(clean_commit)" ]; then echo "$tested" > "$full_pass"; fi

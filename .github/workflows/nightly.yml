@@ -49,4 +49,5 @@ jobs:
           name: nightly
           path: |
             artifacts/nightly
+            artifacts/tests
             tests/corpus

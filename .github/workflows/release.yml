@@ -11,7 +11,7 @@ permissions:
 jobs:
   release:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 240
     # The image consists of Debian's packages. The trials mount file systems and create network namespaces.
     container:
       image: debian:12
@@ -29,6 +29,9 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
       # The script fetches glibc 2.28, Helm and Kubernetes with micromamba, whose archive needs bzip2.
       - uses: mamba-org/setup-micromamba@v3
         with:
@@ -44,6 +47,12 @@ jobs:
           name: quoll-${{ github.ref_name }}
           path: artifacts/release
           if-no-files-found: error
+      - if: ${{ failure() }}
+        uses: actions/upload-artifact@v6
+        with:
+          name: logs
+          path: artifacts/tests
+          overwrite: true
 
   # The build runs the code of many packages, so only this job may write to the repository.
   draft:

@@ -14,24 +14,25 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  quick:
+  # What a new clone offers with only the SDK.
+  sdk:
     runs-on: ubuntu-24.04
-    timeout-minutes: 20
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - run: ./test.sh quick
+      - run: dotnet test
 
-  # These are the tiers of .ci/run, side by side.
+  # These are the tiers of "./test.sh full", side by side.
   full:
     strategy:
       fail-fast: false
       matrix:
-        tier: [lint, server, compatibility, delivery]
+        tier: [server, lint, features, extended]
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     # The tests use Debian's packages. They mount file systems and create network namespaces.
     container:
       image: debian:12
@@ -55,3 +56,9 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: ./test.sh ${{ matrix.tier }}
+      - if: ${{ always() }}
+        uses: actions/upload-artifact@v6
+        with:
+          name: logs-${{ matrix.tier }}
+          path: artifacts/tests
+          overwrite: true

@@ -8,7 +8,6 @@ namespace Quoll.Interop;
 
 /// <summary>
 /// Tests with a time limit, and tests that count what the shared servers do. They run one after the other, after all others.
-/// <c>test.sh</c> runs other parts beside them, since they leave the processors mostly idle.
 /// </summary>
 [Trait("runs", "alone")]
 [CollectionDefinition(nameof(Undisturbed), DisableParallelization = true)]
@@ -26,6 +25,9 @@ public sealed class LongestFirst : XunitTestFramework
         ".Manual.", ".Embedded.",
     ];
 
+    protected override ITestFrameworkDiscoverer CreateDiscoverer(Assembly assembly) =>
+        new Tiers(new XunitTestAssembly(assembly));
+
     protected override ITestFrameworkExecutor CreateExecutor(Assembly assembly) => new Executor(new XunitTestAssembly(assembly));
 
     private static int PlaceOf(IXunitTestCollection collection)
@@ -36,6 +38,8 @@ public sealed class LongestFirst : XunitTestFramework
 
     private sealed class Executor(IXunitTestAssembly assembly) : XunitTestFrameworkExecutor(assembly)
     {
+        protected override ITestFrameworkDiscoverer CreateDiscoverer() => new Tiers(TestAssembly);
+
         public override async ValueTask RunTestCases(
             IReadOnlyCollection<IXunitTestCase> testCases, IMessageSink executionMessageSink,
             ITestFrameworkExecutionOptions executionOptions, CancellationToken cancellationToken) =>

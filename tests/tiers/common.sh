@@ -5,6 +5,16 @@ logs=$(mktemp -d)
 trap 'rm -rf "$logs"' EXIT
 touch "$logs/failed" "$logs/left-out" "$logs/times"
 
+# Usage: keep_logs_in FOLDER
+# The output of each part is written there while it runs, so it also survives a run that is killed.
+kept=$logs/kept
+mkdir "$kept"
+keep_logs_in() {
+  kept=$PWD/$1
+  rm -rf "$kept"
+  mkdir -p "$kept"
+}
+
 # With these, tests would rewrite the files that they are to compare.
 unset QUOLL_ACCEPT_EXCHANGES QUOLL_ACCEPT_DOCS QUOLL_ACCEPT_CONSOLE_TYPES
 
@@ -56,18 +66,31 @@ record_time() {
 run_part() {
   local name=$1 log=$logs/$1.log status=0 start=$SECONDS
   shift
-  "$@" > "$log.raw" 2>&1 || status=$?
+  "$@" > "$kept/$name.log" 2>&1 || status=$?
 
   # The runner names the assembly below each test. The lines of passed tests are kept only for the summary.
-  sed '/^  from .*\.dll (net/d' "$log.raw" > "$log"
+  sed '/^  from .*\.dll (net/d' "$kept/$name.log" > "$log"
   awk '!/^ / { passed = /^passed Quoll\./ } !passed' "$log"
   record_time "  $name" $((SECONDS - start)) "$name"
   report "the part '$name' has ended"
   [ "$status" -ne 0 ] || return 0
 
-  # The output of servers in one failure can fill a screen, or all that a CI system shows.
-  record_failure "the part '$name' ended with exit code $status" \
-    "$({ grep -A 3 '^failed ' "$log" || tail -n 10 "$log"; } | cut -c -240 | sed 's/^/  /')"
+  record_failure "the part '$name' ended with exit code $status; its log is $kept/$name.log" \
+    "$({ failed_tests "$log" || tail -n 10 "$log"; } | cut -c -240 | sed 's/^/  /')"
+}
+
+# Usage: failed_tests LOG
+# Prints each failed test with the start of its message, and the first line of the tests in its stack trace. The output
+# of servers in one message can fill all that a CI system shows. Returns 1 if no test has failed.
+failed_tests() {
+  awk '
+    /^failed / { print; failed++; lines = failed <= 10 ? 12 : 2; wants_place = 1; next }
+    /^[^ ]/ { lines = wants_place = 0 }
+    /^ +at / { lines = 0 }
+    lines > 0 && NF > 0 { print; lines-- }
+    wants_place && /^ +at .*\/tests\/.*Tests\.cs:[0-9]+/ { print "  at " $NF; wants_place = 0 }
+    END { exit failed == 0 }
+  ' "$1"
 }
 
 # Usage: test_project PROJECT [FILTER...]
@@ -127,7 +150,7 @@ fetch_apache39() {
 
 # Prints each reason for which tests were skipped, and below it their classes.
 skipped_tests() {
-  find "$logs" -name '*.log' -exec cat {} + | awk '
+  find "$logs" -maxdepth 1 -name '*.log' -exec cat {} + | awk '
     /^skipped / { class = $2; sub(/\(.*/, "", class); sub(/\.[^.]*$/, "", class); getline; sub(/^ +/, ""); print $0 "\t" class }
   ' | sort | uniq -c | awk -F '\t' '
     { count = $1 + 0; reason = $1; sub(/^ *[0-9]+ /, "", reason) }
@@ -136,43 +159,66 @@ skipped_tests() {
   '
 }
 
-# The line of a test ends with its duration, such as (1m 02s 345ms).
-slowest_classes() {
+# Prints the seconds, the result and the name of each test, with the slowest first. In a log, the line of a test ends
+# with its duration, such as (1m 02s 345ms).
+test_times() {
   find "$logs" -maxdepth 1 -name '*.log' -exec cat {} + | awk '
-    /^(passed|failed) Quoll\./ && match($0, /\([0-9hms ]+\)$/) {
-      class = $2; sub(/\(.*/, "", class); sub(/\.[^.]*$/, "", class)
-      tests[class]++
-      for (i = split(substr($0, RSTART + 1, RLENGTH - 2), terms, " "); i > 0; i--)
-        seconds[class] += terms[i] * (terms[i] ~ /ms/ ? 0.001 : terms[i] ~ /s/ ? 1 : terms[i] ~ /m/ ? 60 : 3600)
+    /^(passed|failed) Quoll\./ && match($0, / \([0-9hms ]+\)$/) {
+      seconds = 0
+      for (i = split(substr($0, RSTART + 2, RLENGTH - 3), terms, " "); i > 0; i--)
+        seconds += terms[i] * (terms[i] ~ /ms/ ? 0.001 : terms[i] ~ /s/ ? 1 : terms[i] ~ /m/ ? 60 : 3600)
+      printf "%.3f\t%s\t%s\n", seconds, $1, substr($0, 8, RSTART - 8)
     }
+  ' | sort -nr
+}
+
+slowest_classes() {
+  awk -F '\t' '
+    { class = $3; sub(/\(.*/, "", class); sub(/\.[^.]*$/, "", class); tests[class]++; seconds[class] += $1 }
     END { for (class in tests) print int(seconds[class] + 0.5), tests[class], class }
-  ' | sort -nr | awk '
+  ' "$kept/times.tsv" | sort -nr | awk '
     NR == 1 { print "\nSlowest classes:" }
     NR <= 10 { printf "%4d:%02d %6d  %s\n", $1 / 60, $1 % 60, $2, $3 }
   '
 }
 
-# Prints the summary, and ends the script.
-finish() {
-  record_time "the whole run" "$SECONDS" '*'
+is_whole_pass() { [ ! -s "$logs/failed" ] && [ ! -s "$logs/left-out" ]; }
+
+summarize() {
   printf '\nSummary:\n   time  tests\n'
   cat "$logs/times"
   slowest_classes
-  skipped_tests >> "$logs/left-out"
+  printf '\nThe logs, and the time of each test, are in %s.\n' "$kept"
   if [ -s "$logs/left-out" ]; then
     printf '\nLeft out:\n'
     sed 's/^/  /' "$logs/left-out"
-    case ${CI:-} in true | True | TRUE | 1) record_failure "with CI=$CI, nothing may be left out" ;; esac
   fi
   if [ -s "$logs/failed" ]; then
     printf '\nFailed:\n'
     sed 's/^/  /' "$logs/failed"
-    exit 1
-  fi
-  if [ -s "$logs/left-out" ]; then
-    printf '\nThe run has passed in part: the list above was left out.\n'
-  else
+  elif is_whole_pass; then
     printf '\nThe whole run has passed.\n'
+  else
+    printf '\nThe run has passed in part: the list above was left out.\n'
   fi
-  exit 0
 }
+
+# Prints the summary, which ends with the failures. Returns 1 if there are any.
+finish() {
+  record_time "the whole run" "$SECONDS" '*'
+  test_times > "$kept/times.tsv"
+  skipped_tests >> "$logs/left-out"
+  if [ -s "$logs/left-out" ]; then
+    case ${CI:-} in true | True | TRUE | 1) record_failure "with CI=$CI, nothing may be left out" ;; esac
+  fi
+  summarize | tee "$kept/summary.txt"
+  [ ! -s "$logs/failed" ]
+}
+
+# Prints the commit if the working tree equals it.
+clean_commit() {
+  [ ! -e .git ] || [ -n "$(git status --porcelain --untracked-files=normal)" ] || git rev-parse HEAD
+}
+
+# "./test.sh full" writes the commit that has passed into this file, and release.sh reads it.
+full_pass=artifacts/tests/full/passed-commit

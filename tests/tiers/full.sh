@@ -1,18 +1,12 @@
 # shellcheck shell=bash
-# The four tiers that CI runs for each change. The arguments select some of them, which share one build. A test that
-# needs something that this machine lacks is skipped with that reason (tests/Quoll.Interop/Servers/Prerequisites.cs).
+# The four tiers of "./test.sh full". The arguments select some of them, which share one build.
+# tests/Quoll.Interop/Tiers.cs assigns the interop tests to them. A test that needs something that this machine lacks is
+# skipped with that reason (tests/Quoll.Interop/Servers/Prerequisites.cs).
 . tests/tiers/packages.sh
 . tests/tiers/lint.sh
 
-# A class of Quoll.Interop belongs to the first of these lists that matches it. The tier delivery has all other classes,
-# and also those that must run alone.
-server_classes=(
-  Quoll.Interop.{Crash,Disk,Faults,Sessions}.'*'
-  Quoll.Interop.Clients.KazooTests Quoll.Interop.Ensembles.{Kill,Partition}Tests
-)
-compatibility_classes=(
-  Quoll.Interop.{Clients,Compare,Compression,Config,Ensembles,Exchange,Members,Recipes,Security,Tls}.'*'
-)
+# The jobs in the background that the interop tests need: the installation, and the native compiler.
+preparations=()
 
 # Usage: as_batch NICENESS COMMAND...
 # In a batch job, a thread that wakes does not interrupt one that runs. That saves time when many servers share few
@@ -43,6 +37,7 @@ begin_installation() {
     echo "Installing $missing"
     install "${compilers[@]}"
     install "$@" &
+    preparations+=($!)
   else
     leave_out "the installation of $missing" "  because $obstacle"
   fi
@@ -63,76 +58,70 @@ begin_build() {
     leave_out "the native program" "  because no C compiler can link it; the tests run the program on .NET"
   fi
   run_part native "${publish[@]}" &
+  preparations+=($!)
 }
 
-# Usage: run_interop PART NICENESS FILTER...
+# Usage: run_interop TIER [OPTION...]
 run_interop() {
-  run_part "$1" as_batch "$2" test_project Quoll.Interop --filter-not-trait runs=alone runs=nightly "${@:3}"
-}
+  if [ "$(uname)" != Linux ]; then
+    leave_out "the tests of Quoll.Interop in the tier $1" "  because they need Linux"
+    return
+  fi
 
-test_server_interop() {
-  run_interop server-interop 0 --filter-class "${server_classes[@]}"
-}
+  [ ${#preparations[@]} -eq 0 ] || wait "${preparations[@]}"
+  preparations=()
+  run_part "$1-interop" as_batch 0 test_project Quoll.Interop --filter-trait "tier=$1" --filter-not-trait runs=alone \
+    "${@:2}"
 
-test_compatibility_interop() {
-  run_interop compatibility-interop 0 --filter-class "${compatibility_classes[@]}" \
-    --filter-not-class "${server_classes[@]}"
-}
-
-test_delivery_interop() {
-  local named=("${server_classes[@]}" "${compatibility_classes[@]}") package_classes='Quoll.Interop.Docs.*'
-  install_from_conda minio minio-server
-  install_from_conda helm kubernetes-helm
-
-  # These tests start many .NET programs. More of them at once save little time, and can expire sessions.
-  run_interop delivery-interop 0 --filter-not-class "${named[@]}" "$package_classes" --max-threads 5
-
-  # The tests that must run alone leave the processors mostly idle. The package tests use them meanwhile.
-  run_interop delivery-package 5 --filter-class "$package_classes" --filter-not-class "${named[@]}" &
+  [ "$1" != server ] || return 0
 
   # These tests measure times, so their threads must run as soon as they wake.
-  run_part delivery-serial test_project Quoll.Interop --filter-trait runs=alone
-  wait $!
+  wait
+  run_part "$1-alone" test_project Quoll.Interop --filter-query "/[(tier=$1)&(runs=alone)]"
 }
 
-# Usage: run_tier NAME [PROJECT]
-# The project has the tier's unit tests, which need neither the packages nor the native program.
+test_server() {
+  run_part server-unit as_batch 5 test_project Quoll.Tests --filter-not-trait tier=extended &
+  run_interop server
+}
+
+# Many of these tests start .NET programs. More of them at once save little time.
+test_features() {
+  run_part features-unit as_batch 5 test_project Quoll.Integrations.Tests &
+  run_interop features --max-threads 6
+}
+
+test_extended() {
+  run_part extended-unit as_batch 5 test_project Quoll.Tests --filter-trait tier=extended &
+  run_interop extended --max-threads 6
+}
+
+# Real servers leave the processors idle while they wait for a timeout, so each tier's unit tests run beside them.
 run_tier() {
   is_given "$1" || return 0
   local start=$SECONDS
-  [ $# -eq 1 ] || run_part "$1-unit" as_batch 5 test_project "$2"
+  "test_$1"
   wait
-  if [ "$(uname)" = Linux ]; then
-    "test_$1_interop"
-  else
-    leave_out "the tests of Quoll.Interop in the tier $1" "  because they need Linux"
-  fi
   record_time "the tier $1" $((SECONDS - start)) "$1-*"
 }
 
 arguments=$*
 for argument; do
-  [[ $argument =~ ^(lint|server|compatibility|delivery|--no-build)$ ]] ||
-    refuse "'$argument' is not one of lint, server, compatibility and delivery"
+  [[ $argument =~ ^(server|lint|features|extended|--no-build)$ ]] ||
+    refuse "'$argument' is not one of server, lint, features and extended"
 done
-[[ ${arguments//--no-build/} == *[a-z]* ]] || refuse "--no-build needs the name of a tier"
 if is_given --no-build && [ ! -e artifacts/bin/Quoll.Interop/release/Quoll.Interop.dll ]; then
   refuse "--no-build needs the build of a previous run"
 fi
 
-if is_given lint; then run_lint; fi
-
-# Each list of packages includes the next one.
-if is_given delivery; then
-  begin_installation "${delivery_packages[@]}"
-elif is_given compatibility; then
-  begin_installation "${compatibility_packages[@]}"
+if is_given features || is_given extended; then
+  begin_installation "${all_packages[@]}"
+  install_test_programs
 elif is_given server; then
   begin_installation "${server_packages[@]}"
-else
-  return 0
 fi
-is_given --no-build || begin_build
-run_tier server Quoll.Tests
-run_tier compatibility
-run_tier delivery Quoll.Integrations.Tests
+if ! is_given --no-build && [ "$arguments" != lint ]; then begin_build; fi
+run_tier server
+if is_given lint; then run_lint; fi
+run_tier features
+run_tier extended

@@ -25,7 +25,7 @@ compatibility_packages=(
   nftables curl git procps tzdata
 )
 
-delivery_packages=(
+all_packages=(
   "${compatibility_packages[@]}"
   # A terminal, and the shells that complete commands in it
   tmux fish zsh
@@ -37,7 +37,7 @@ delivery_packages=(
 )
 
 # The tests build the console again, to compare it.
-command -v npm > /dev/null || delivery_packages+=(npm)
+command -v npm > /dev/null || all_packages+=(npm)
 
 as_root() {
   if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo "$@"; fi
@@ -69,6 +69,11 @@ install_from_conda() {
   fi
 }
 
+install_test_programs() {
+  install_from_conda minio minio-server
+  install_from_conda helm kubernetes-helm
+}
+
 # Installs those of the packages that are missing. If that fails, the tests that need them skip, and say so.
 install() {
   local missing command
@@ -83,8 +88,8 @@ install() {
   # In its own session, apt-get finishes even after Ctrl-C. A later "dpkg --configure" would start the services.
   command=(setsid --fork --wait env NEEDRESTART_SUSPEND=1 "${command[@]}")
 
-  # Parts that run beside each other take turns, because apt-get fails if another one is running.
-  command=(flock "$logs" "${command[@]}")
+  # Parts and runs beside each other take turns, because apt-get fails if another one is running.
+  command=(flock "$PWD/tests/tiers" "${command[@]}")
 
   # The lists of packages may be absent or too old to find the files that they name.
   if ! { as_root "${command[@]}" || { as_root apt-get update --quiet && as_root "${command[@]}"; }; } \

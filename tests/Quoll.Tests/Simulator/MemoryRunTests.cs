@@ -24,7 +24,7 @@ public sealed class MemoryRunTests
         Assert.Empty(run.Run());
     }
 
-    [Fact]
+    [Fact, Trait(Tier.Trait, Tier.Extended)]
     public void Servers_close_no_client_that_keeps_reading_or_pauses_briefly()
     {
         int[] seeds = [2, 4, 6, 8];

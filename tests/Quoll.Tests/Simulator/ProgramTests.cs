@@ -8,10 +8,13 @@ public sealed class ProgramTests
     private const int Milliseconds = 60_000;
 
     /// <summary>Each program with the same seeds, and seeds that have found bugs.</summary>
-    public static TheoryData<string, int> Runs =>
+    public static TheoryDataRow<string, int>[] Runs =>
     [
-        .. ProgramRun.Names.SelectMany(name => (int[])[1, 2, 3], (name, seed) => (name, seed)),
-        ("gathering", 130), ("cache", 500_100),
+        .. ProgramRun.Names.Select(name => new TheoryDataRow<string, int>(name, 1)),
+        .. from name in ProgramRun.Names
+           from seed in (int[])[2, 3]
+           select new TheoryDataRow<string, int>(name, seed).InExtendedTier(),
+        new("gathering", 130), new("cache", 500_100),
     ];
 
     [Theory]

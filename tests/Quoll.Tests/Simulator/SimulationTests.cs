@@ -13,17 +13,23 @@ public sealed class SimulationTests
 {
     private const int Milliseconds = 30_000;
 
-    public static TheoryData<int, int, int> Ensembles => new()
-    {
-        { 1, 3, 0 }, { 2, 3, 0 }, { 3, 3, 0 }, { 4, 3, 1 }, { 5, 3, 2 }, { 6, 5, 0 }, { 7, 5, 1 }, { 8, 1, 0 }, { 9, 1, 2 },
-        { 10, 3, 0 }, { 11, 3, 1 }, { 12, 5, 0 },
-    };
+    public static TheoryDataRow<int, int, int>[] Ensembles =>
+    [
+        new(1, 3, 0), new(5, 3, 2), new(6, 5, 0), new(8, 1, 0),
+        .. FurtherEnsembles.Select(row => row.InExtendedTier()),
+    ];
 
     /// <summary>Ensembles with the basic election, which uses datagrams.</summary>
     public static TheoryData<int, int, int> BasicEnsembles => new()
     {
         { 1, 3, 0 }, { 2, 3, 1 }, { 3, 5, 1 }, { 4, 3, 0 },
     };
+
+    private static TheoryDataRow<int, int, int>[] FurtherEnsembles =>
+    [
+        new(2, 3, 0), new(3, 3, 0), new(4, 3, 1), new(7, 5, 1), new(9, 1, 2), new(10, 3, 0), new(11, 3, 1),
+        new(12, 5, 0),
+    ];
 
     [Theory]
     [MemberData(nameof(Ensembles))]
@@ -43,7 +49,7 @@ public sealed class SimulationTests
     public void The_basic_election_finds_a_leader_while_servers_move_and_name_servers_fail() =>
         RunWith(traits => traits.AddressesChange, election: ElectionAlgorithm.Basic);
 
-    [Fact]
+    [Fact, Trait(Tier.Trait, Tier.Extended)]
     public void An_ensemble_keeps_its_promises_in_read_only_mode_with_slow_synchronization() =>
         RunWith(traits => traits is { ServesReadOnly: true, HistoryIsSlow: true });
 
@@ -51,11 +57,11 @@ public sealed class SimulationTests
     public void An_ensemble_keeps_its_promises_with_the_changes_of_ClickHouse() =>
         RunWith(traits => traits is { UsesExtensions: true, AllHaveExtensions: true });
 
-    [Fact]
+    [Fact, Trait(Tier.Trait, Tier.Extended)]
     public void An_ensemble_keeps_its_promises_while_its_members_change_in_quick_succession() =>
         RunWith(traits => traits is { MembersChange: true, HasWeights: false, LosesDisk: false }, servers: 5);
 
-    [Fact]
+    [Fact, Trait(Tier.Trait, Tier.Extended)]
     public void An_ensemble_keeps_its_promises_while_its_groups_and_weights_change() =>
         RunWith(traits => traits is { MembersChange: true, HasWeights: true });
 
@@ -101,7 +107,7 @@ public sealed class SimulationTests
         }
     }
 
-    [Fact]
+    [Fact, Trait(Tier.Trait, Tier.Extended)]
     public void A_leader_that_vanishes_is_replaced_soon_and_no_other_silence_costs_an_election()
     {
         foreach (var seed in Enumerable.Range(1, 12))
@@ -127,7 +133,7 @@ public sealed class SimulationTests
         Assert.InRange(expiries, 50, int.MaxValue);
     }
 
-    [Fact]
+    [Fact, Trait(Tier.Trait, Tier.Extended)]
     public void Connections_outlive_elections_and_no_change_runs_twice_or_late()
     {
         var (kept, reached) = (0, new HashSet<Enum>());

@@ -8,7 +8,7 @@ public class SeededBackupTests
 {
     private const int Seeds = 12;
 
-    [Fact]
+    [Fact, Trait(Tier.Trait, Tier.Extended)]
     public async Task Each_moment_that_a_command_claims_restores_to_the_tree_of_that_moment()
     {
         var (first, budget) = (Number("QUOLL_BACKUP_SEED"), TimeSpan.FromMinutes(Number("QUOLL_BACKUP_MINUTES")));

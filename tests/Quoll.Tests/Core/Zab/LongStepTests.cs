@@ -5,7 +5,7 @@ namespace Quoll.Tests.Core.Zab;
 /// <summary>A silent leader may be closing a session with very many ephemerals.</summary>
 public sealed class LongStepTests
 {
-    [Theory]
+    [Theory, Trait(Tier.Trait, Tier.Extended)]
     [InlineData(CreateMode.EphemeralSequential, 3)]
     [InlineData(CreateMode.PersistentSequential, 2)]
     public void Followers_give_it_time_for_that_and_no_more(CreateMode mode, long leader)

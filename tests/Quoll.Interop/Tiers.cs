@@ -1,0 +1,61 @@
+using System.IO.Enumeration;
+using Xunit.Sdk;
+using Xunit.v3;
+
+namespace Quoll.Interop;
+
+/// <summary>
+/// Gives each test the trait <c>tier</c>, by which <c>test.sh</c> selects it. CI runs the tiers <c>server</c> and
+/// <c>features</c>, and <c>./test.sh full</c> adds <c>extended</c>. A new test is in CI unless a list here names it.
+/// </summary>
+/// <remarks>The lists have patterns for the names of tests, without the project's namespace.</remarks>
+internal sealed class Tiers(IXunitTestAssembly assembly) : XunitTestFrameworkDiscoverer(assembly)
+{
+    public static readonly string[] Server =
+    [
+        "Crash.*", "Disk.*", "Faults.*", "Sessions.*", "Clients.KazooTests.*", "Ensembles.KillTests.*",
+        "Ensembles.PartitionTests.*",
+    ];
+
+    /// <summary>The exceptions to <see cref="Extended"/>, so that CI reaches each part of the product.</summary>
+    public static readonly string[] Features =
+    [
+        "Manual.ReadmeSceneTests.*", "Manual.ChecklistSceneTests.*", "Manual.OutputTests.*",
+        "Ensembles.ShippedDefaultsTests.*",
+    ];
+
+    /// <summary>Tests that take long. So are all that run alone, or repeat a test on Apache's server.</summary>
+    public static readonly string[] Extended =
+    [
+        "Manual.*",
+    ];
+
+    public static bool Matches(string pattern, string test) =>
+        FileSystemName.MatchesSimpleExpression($"Quoll.Interop.{pattern}", test, ignoreCase: false);
+
+    protected override ValueTask<bool> FindTestsForMethod(
+        IXunitTestMethod testMethod, ITestFrameworkDiscoveryOptions discoveryOptions,
+        Func<ITestCase, ValueTask<bool>> discoveryCallback) =>
+        base.FindTestsForMethod(testMethod, discoveryOptions, test =>
+        {
+            ((XunitTestCase)test).Traits["tier"] = [TierOf(test)];
+            return discoveryCallback(test);
+        });
+
+    private static string TierOf(ITestCase test)
+    {
+        if (Has("runs", "nightly"))
+            return "nightly";
+        if (IsIn(Features))
+            return "features";
+        if (Has("runs", "alone"))
+            return "extended";
+        if (IsIn(Server))
+            return "server";
+        return IsIn(Extended) || Has("server", "Apache") ? "extended" : "features";
+
+        bool Has(string trait, string value) => test.Traits.GetValueOrDefault(trait)?.Contains(value) ?? false;
+
+        bool IsIn(string[] list) => list.Any(pattern => Matches(pattern, test.TestCaseDisplayName));
+    }
+}
