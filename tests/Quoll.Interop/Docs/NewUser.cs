@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.IO.Hashing;
+using System.Text;
 using Quoll.Interop.Clients;
 using Quoll.Interop.Docs;
 using Quoll.Interop.Packages;
@@ -16,9 +18,10 @@ public sealed class NewUser : IDisposable
 
     private readonly string _directory = Directory.CreateTempSubdirectory("quoll-new-user-").FullName;
 
-    // The programs use the machine's package cache, and so download the runtimes only once. The cache may have other builds of this
-    // commit, so these packages get a minor version of their own.
-    private readonly int _minorVersion = Random.Shared.Next(1000, ushort.MaxValue);
+    // The programs use the machine's package cache, and so download the runtimes only once. The cache may have other
+    // builds of this commit, so the packages of this checkout's tests get a minor version of their own. It is the same
+    // in each run, because a new version would compile all libraries again.
+    private readonly uint _minorVersion = 1000 + (Crc32.HashToUInt32(Encoding.UTF8.GetBytes(Root)) % 60_000);
     private readonly Lazy<Task<string>> _feed;
     private readonly Lazy<Task<string>> _program;
     private readonly Lazy<Task<string>> _trimmed;
@@ -132,8 +135,12 @@ public sealed class NewUser : IDisposable
     public void Dispose()
     {
         Directory.Delete(_directory, recursive: true);
-        if (!_feed.IsValueCreated)
-            return;
+        if (_feed.IsValueCreated)
+            RemoveFromCache();
+    }
+
+    private void RemoveFromCache()
+    {
         var packages = Directory.GetDirectories((string)AppContext.GetData("Quoll.Interop.PackageCache")!, "quoll.*");
         foreach (var version in packages.SelectMany(package => Directory.GetDirectories(package, $"0.{_minorVersion}.*")))
             Directory.Delete(version, recursive: true);
@@ -182,6 +189,9 @@ public sealed class NewUser : IDisposable
     {
         if (Deliverables.Release is { } release)
             return release;
+
+        // A run that was killed has left its packages in the cache, and NuGet would prefer them to the new ones.
+        RemoveFromCache();
         var feed = Path.Combine(_directory, "feed");
         await DotNetAsync(Root, "pack", "--configuration", "Release", "--output", feed, $"-p:Version=0.{_minorVersion}.0", OneProcess);
         return feed;
