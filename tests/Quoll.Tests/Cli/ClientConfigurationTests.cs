@@ -49,7 +49,7 @@ public sealed class ClientConfigurationTests : IDisposable
     [Fact]
     public void Flags_for_Java_name_the_user_too_and_the_file_overrides_them()
     {
-        var flags = "-Xmx1g -D" + Login($$"""Client { {{Digest}} username=bob password=hush; };""");
+        var flags = "-Xmx1g " + LoginFlag($$"""Client { {{Digest}} username=bob password=hush; };""");
         Read("sasl.client=False");
 
         Assert.Equal("bob:hush", Text(ClientConfiguration.Read(null, flags).Login));
@@ -59,7 +59,8 @@ public sealed class ClientConfigurationTests : IDisposable
     [Fact]
     public void The_flags_of_a_server_do_not_disturb_a_client()
     {
-        var flags = "-Dzookeeper.ssl.keyStore.location=/keys -D" + Login($$"""Server { {{Digest}} user_bob=hush; };""");
+        var flags = "-Dzookeeper.ssl.keyStore.location=/keys "
+            + LoginFlag($$"""Server { {{Digest}} user_bob=hush; };""");
 
         Assert.Equal(new ClientConfiguration(null, null, null), ClientConfiguration.Read(null, flags));
         Assert.Throws<UsageException>(() => ClientConfiguration.Read(null, flags + " -Dzookeeper.client.secure=TRUE"));
@@ -89,10 +90,12 @@ public sealed class ClientConfigurationTests : IDisposable
         return "java.security.auth.login.config=" + path;
     }
 
+    private string LoginFlag(string text) => $"'-D{Login(text)}'";
+
     private ClientConfiguration Read(params string[] lines)
     {
         var path = Path.Combine(_home, "client.cfg");
-        File.WriteAllLines(path, lines);
+        File.WriteAllLines(path, lines.Select(line => Portability.EscapePaths(line, _home)));
         return ClientConfiguration.Read(path);
     }
 }

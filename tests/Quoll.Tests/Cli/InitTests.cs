@@ -372,7 +372,7 @@ public sealed class InitTests : IDisposable
     [InlineData("init.lock", "missing")]
     public void Nothing_is_written_through_a_symbolic_link(string name, string target)
     {
-        Assert.SkipWhen(OperatingSystem.IsWindows(), "links need a privilege there");
+        Portability.RequireSymbolicLinks();
         Run(0, First);
         File.Delete(At(name));
         File.CreateSymbolicLink(At(name), Path.Combine(_home, target));

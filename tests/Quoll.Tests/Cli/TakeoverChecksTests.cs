@@ -58,7 +58,7 @@ public sealed class TakeoverChecksTests : IDisposable
     [InlineData("/usr/lib/systemd/system/quoll.service")]
     public void A_mask_or_an_alias_ends_the_warning(string target)
     {
-        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows restricts symbolic links");
+        Portability.RequireSymbolicLinks();
         File.CreateSymbolicLink(_root + OldUnit, target);
 
         Assert.Empty(Check());

@@ -16,7 +16,7 @@ public sealed class EmbeddedSettingsTests : ConfigScratch
         "server.1": "127.0.0.1:2888:3888", "server.2": "127.0.0.1:2889:3889", "server.3": "127.0.0.1:2890:3890"
         """;
 
-    private string Data => $"\"dataDir\": \"{DataDir.Replace('\\', '/')}\"";
+    private string Data => $"\"dataDir\": \"{EscapePaths(DataDir)}\"";
 
     [Fact]
     public void An_empty_section_gives_a_standalone_server_on_loopback_in_development()
@@ -61,7 +61,7 @@ public sealed class EmbeddedSettingsTests : ConfigScratch
     [Fact]
     public void A_missing_section_or_file_is_named()
     {
-        var withoutFile = Read("Production", $"\"file\": \"{CfgPath.Replace('\\', '/')}\"").Errors;
+        var withoutFile = Read("Production", $"\"file\": \"{EscapePaths(CfgPath)}\"").Errors;
 
         Assert.EndsWith("check its name", Read("Production", "").Errors[^1].Message, StringComparison.Ordinal);
         Assert.StartsWith("cannot be read", withoutFile[0].Message, StringComparison.Ordinal);
@@ -80,16 +80,18 @@ public sealed class EmbeddedSettingsTests : ConfigScratch
     [Fact]
     public void Kerberos_is_refused()
     {
-        var file = Path.Combine(Root, "jaas.conf").Replace('\\', '/');
+        var file = Path.Combine(Root, "jaas.conf");
+        var escaped = EscapePaths(file);
         File.WriteAllText(file, $$"""
             Server {
-              com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true keyTab="{{file}}" principal="zk/a@B";
+              com.sun.security.auth.module.Krb5LoginModule required
+                useKeyTab=true keyTab="{{escaped}}" principal="zk/a@B";
             };
             """);
 
         AssertRefused(
             "Kerberos is not supported",
-            $"{Data}, \"standaloneEnabled\": true, \"java.security.auth.login.config\": \"{file}\"");
+            $"{Data}, \"standaloneEnabled\": true, \"java.security.auth.login.config\": \"{escaped}\"");
     }
 
     [Theory]
@@ -124,7 +126,7 @@ public sealed class EmbeddedSettingsTests : ConfigScratch
     {
         ReadWith("tickTime=700", "syncLimit=7", "admin.enableServer=true", "standaloneEnabled=true");
 
-        var read = Read("Production", $"\"File\": \"{CfgPath.Replace('\\', '/')}\", \"tickTime\": 800");
+        var read = Read("Production", $"\"File\": \"{EscapePaths(CfgPath)}\", \"tickTime\": 800");
 
         Assert.Empty(read.Warnings.FindAll(warning => warning.Key != "admin.enableServer"));
         var config = read.Config!;

@@ -22,7 +22,7 @@ public sealed class MemoryHighTests : IDisposable
         foreach (var (path, limit) in new[] { ("", "max"), ("slice", "1000"), ("slice/unit", "2000") })
             File.WriteAllText(Path.Combine(_mount.FullName, path, "memory.high"), $"{limit}\n");
 
-        string[] mounts = [$"46 36 0:42 {root} {_mount.FullName} rw - cgroup2 cgroup2 rw"];
+        string[] mounts = [$"46 36 0:42 {root} {MountPoint()} rw - cgroup2 cgroup2 rw"];
 
         Assert.Equal(expected, ControlGroup.MemoryHigh([group], mounts));
     }
@@ -36,7 +36,7 @@ public sealed class MemoryHighTests : IDisposable
     {
         File.WriteAllText(Path.Combine(_mount.FullName, file), $"{text}\n");
 
-        string[] mounts = [$"46 36 0:42 / {_mount.FullName} rw - {type} {type} rw"];
+        string[] mounts = [$"46 36 0:42 / {MountPoint()} rw - {type} {type} rw"];
 
         Assert.Equal(limit, ControlGroup.MemoryLimit(["4:memory:/", "0::/"], mounts));
     }
@@ -78,4 +78,10 @@ public sealed class MemoryHighTests : IDisposable
     }
 
     public void Dispose() => _mount.Delete(recursive: true);
+
+    private string MountPoint()
+    {
+        Assert.SkipWhen(_mount.FullName.Contains(' '), "a space in the temporary directory would end the field");
+        return _mount.FullName;
+    }
 }

@@ -11,7 +11,7 @@ namespace Quoll.Tests.Storage;
 /// <summary>Bugs of Apache's servers with ACLs that a snapshot refers to and does not contain.</summary>
 public class AclReplayBugTests
 {
-    private const string Directory = LogFiles.Directory;
+    private static readonly string Directory = LogFiles.Directory;
     private static readonly AclRow[] First = [new(Permissions.All, "digest", "first:x")];
     private static readonly AclRow[] Second = [new(Permissions.Read, "digest", "second:y")];
     private readonly MemoryDisk _disk = new();

@@ -8,12 +8,16 @@ namespace Quoll.Tests.Storage;
 /// <summary>Writes and reads whole log directories.</summary>
 internal static class LogFiles
 {
-    public const string Directory = "/data/version-2";
     public const int MaxTxn = 64 * 1024;
+
+    /// <summary>Has the system's separators, because the disk in memory compares paths as text.</summary>
+    public static readonly string Directory = Path.Combine($"{Path.DirectorySeparatorChar}data", "version-2");
 
     public static TxnLogOptions Unpadded => new(PreAllocSize: 0);
 
     public static TxnLogOptions Padded => new(PreAllocSize: 8192);
+
+    public static string PathOf(string name) => Path.Combine(Directory, name);
 
     /// <summary>Returns a transaction without zeros, so that no part of it looks as if it had not been written.</summary>
     public static byte[] Body(Random random, int length)
@@ -37,7 +41,7 @@ internal static class LogFiles
         }
 
         log.Sync();
-        return Path.Combine(Directory, "log.1");
+        return PathOf("log.1");
     }
 
     /// <summary>The transactions of a file, and where and how it ended.</summary>

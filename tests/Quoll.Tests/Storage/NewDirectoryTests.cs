@@ -12,7 +12,8 @@ public sealed class NewDirectoryTests : IDisposable
     public void The_parent_of_a_new_directory_is_synced()
     {
         var disk = new RecordingDisk(new FileDisk());
-        var data = Path.Combine(_root, "a", "data");
+        var parent = Path.Combine(_root, "a");
+        var data = Path.Combine(parent, "data");
         var logs = Path.Combine(_root, "logs");
         Directory.CreateDirectory(logs);
 
@@ -20,8 +21,9 @@ public sealed class NewDirectoryTests : IDisposable
         {
             Assert.Equal(
                 [
-                    $"create {_root}/a", $"sync {_root}", $"create {data}", $"sync {_root}/a", $"create {data}/version-2", $"sync {data}",
-                    $"create {logs}/version-2", $"sync {logs}",
+                    $"create {parent}", $"sync {_root}", $"create {data}", $"sync {parent}",
+                    $"create {Path.Combine(data, "version-2")}", $"sync {data}",
+                    $"create {Path.Combine(logs, "version-2")}", $"sync {logs}",
                 ],
                 disk.DirectoryChanges);
         }
@@ -33,6 +35,7 @@ public sealed class NewDirectoryTests : IDisposable
     [InlineData("a/data/version-2")]
     public void A_link_to_a_disk_that_is_not_mounted_is_named(string place)
     {
+        Portability.RequireSymbolicLinks();
         var (data, target) = (Path.Combine(_root, "a", "data"), Path.Combine(_root, "ssd"));
         var link = Path.GetFullPath(place, _root);
         Directory.CreateDirectory(Path.GetDirectoryName(link)!);

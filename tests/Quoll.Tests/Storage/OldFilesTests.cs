@@ -7,7 +7,7 @@ namespace Quoll.Tests.Storage;
 /// <summary>Files in the formats of all versions of Apache's server since 3.3, written here byte by byte.</summary>
 public class OldFilesTests
 {
-    private const string Directory = LogFiles.Directory;
+    private static readonly string Directory = LogFiles.Directory;
     private const long Container = long.MinValue;
     private const long Session = 0x120_6de6_75bd_0000;
     private readonly MemoryDisk _disk = new();

@@ -16,7 +16,7 @@ namespace Quoll.Tests.Storage;
 /// </summary>
 public class PowerCutTests
 {
-    private const string Directory = LogFiles.Directory;
+    private static readonly string Directory = LogFiles.Directory;
     private const int DisksPerChange = 2;
     private const int MaxDataLength = 10_000;
 

@@ -8,7 +8,8 @@ namespace Quoll.Tests.Storage;
 
 public class RecoveryTests
 {
-    private const string Directory = LogFiles.Directory;
+    private static readonly string Directory = LogFiles.Directory;
+    private static readonly string LogDirectory = Path.Combine($"{Path.DirectorySeparatorChar}log", "version-2");
     private const long Epoch2 = 0x2_0000_0000;
     private readonly MemoryDisk _disk = new();
 
@@ -34,7 +35,7 @@ public class RecoveryTests
         var recovered = RecoveredDirectory.From(_disk);
         var report = recovered.Report;
 
-        Assert.Equal($"{Directory}/snapshot.5", report.Snapshot);
+        Assert.Equal(LogFiles.PathOf("snapshot.5"), report.Snapshot);
         Assert.Equal((new Zxid(5), 4L, new Zxid(9)), (report.SnapshotZxid, report.Transactions, report.LastZxid));
         Assert.Empty(report.Remarks);
         Assert.Null(recovered.Znode("/n5"));
@@ -67,7 +68,7 @@ public class RecoveryTests
         Log(1, 5);
         Log(8, 9);
 
-        AssertRefused($"{Directory}/log.8", "0x5", "0x8");
+        AssertRefused(LogFiles.PathOf("log.8"), "0x5", "0x8");
     }
 
     [Fact]
@@ -77,7 +78,7 @@ public class RecoveryTests
         Log(1, 5);
         Log(8, 9);
 
-        AssertRefused($"{Directory}/log.8", "0x5", "0x8");
+        AssertRefused(LogFiles.PathOf("log.8"), "0x5", "0x8");
     }
 
     [Fact]
@@ -87,7 +88,7 @@ public class RecoveryTests
         Log(1, 5);
         Log(Epoch2 + 3, Epoch2 + 4);
 
-        AssertRefused($"{Directory}/log.200000003", "0x5", "0x200000003");
+        AssertRefused(LogFiles.PathOf("log.200000003"), "0x5", "0x200000003");
     }
 
     [Fact]
@@ -115,14 +116,14 @@ public class RecoveryTests
         Snapshot(0);
         Log(1, 5);
         Log(4, 7, prefix: "/other");
-        _disk.Rename($"{Directory}/log.4", $"{Directory}/log.6");
+        _disk.Rename(LogFiles.PathOf("log.4"), LogFiles.PathOf("log.6"));
 
         var recovered = RecoveredDirectory.From(_disk);
 
         Assert.Equal((7L, new Zxid(7)), (recovered.Report.Transactions, recovered.Report.LastZxid));
         var remark = Assert.Single(recovered.Report.Remarks);
         Assert.StartsWith(
-            $"{Directory}/log.6: skipped duplicate transactions 0x4 to 0x5 (2 in all)",
+            $"{LogFiles.PathOf("log.6")}: skipped duplicate transactions 0x4 to 0x5 (2 in all)",
             remark, StringComparison.Ordinal);
         Assert.NotNull(recovered.Znode("/n4"));
         Assert.Null(recovered.Znode("/other4"));
@@ -132,7 +133,7 @@ public class RecoveryTests
     [Fact]
     public void A_server_with_a_separate_volume_for_logs_does_not_start_without_it()
     {
-        var files = new ServerFiles(_disk, Directory, "/log/version-2");
+        var files = new ServerFiles(_disk, Directory, LogDirectory);
         _disk.CreateDirectory(files.Logs);
         new SnapshotBuilder(0).Write(_disk);
         var options = RecoveredDirectory.Options;
@@ -147,18 +148,20 @@ public class RecoveryTests
         _disk.Delete(log);
 
         // A copy of a snapshot that is named after a day is no newer than the snapshot.
-        _disk.Put($"{Directory}/snapshot.20261218", new DataDirectory().Snapshot(default).Disk.Get($"{Directory}/snapshot.0"));
+        _disk.Put(
+            LogFiles.PathOf("snapshot.20261218"),
+            new DataDirectory().Snapshot(default).Disk.Get(LogFiles.PathOf("snapshot.0")));
 
         var refusal = Assert.Throws<StorageException>(() => DirectoryReader.Read(files, options)).Message;
-        Assert.Contains("/log/version-2 does not have log.1", refusal, StringComparison.Ordinal);
-        _disk.Delete($"{Directory}/{NewestLogFile.Name}");
+        Assert.Contains($"{LogDirectory} does not have log.1", refusal, StringComparison.Ordinal);
+        _disk.Delete(LogFiles.PathOf(NewestLogFile.Name));
         Assert.Equal(default, DirectoryReader.Read(files, options).Report.LastZxid);
     }
 
     [Fact]
     public void A_separate_volume_for_logs_is_missed_although_a_snapshot_was_taken_since_its_log_began()
     {
-        var files = new ServerFiles(_disk, Directory, "/log/version-2");
+        var files = new ServerFiles(_disk, Directory, LogDirectory);
         _disk.CreateDirectory(files.Logs);
         using (var lane = new LogLane(files, RecoveredDirectory.Options, new NoEvents()))
         {
@@ -176,22 +179,22 @@ public class RecoveryTests
     [Fact]
     public void A_server_with_a_separate_volume_for_logs_starts_after_a_power_cut_at_the_first_change()
     {
-        var files = new ServerFiles(_disk, Directory, "/log/version-2");
+        var files = new ServerFiles(_disk, Directory, LogDirectory);
         _disk.CreateDirectory(files.Logs);
-        _disk.SyncDirectory("/log");
+        _disk.SyncDirectory(Path.GetDirectoryName(LogDirectory)!);
         new SnapshotBuilder(0).Write(_disk);
         _disk.SyncDirectory(Directory);
         using (var lane = new LogLane(files, RecoveredDirectory.Options, new NoEvents()))
             Assert.True(lane.TryDo(new DiskEffect(DiskEffectKind.Append, new Zxid(1), Txns.Create(1, "/a", 0)), []));
 
-        var after = new ServerFiles(_disk.CopyOfSynced(), Directory, "/log/version-2");
+        var after = new ServerFiles(_disk.CopyOfSynced(), Directory, LogDirectory);
         Assert.Null(DirectoryReader.Read(after, RecoveredDirectory.Options).State.MissingLog);
     }
 
     [Fact]
     public void A_separate_volume_for_logs_is_missed_after_its_log_was_truncated()
     {
-        var files = new ServerFiles(_disk, Directory, "/log/version-2");
+        var files = new ServerFiles(_disk, Directory, LogDirectory);
         _disk.CreateDirectory(files.Logs);
         new SnapshotBuilder(0).Write(_disk);
         using (var lane = new LogLane(files, RecoveredDirectory.Options, new NoEvents()))
@@ -229,7 +232,7 @@ public class RecoveryTests
     {
         Snapshot(0);
         Log(1, 5);
-        var path = $"{Directory}/log.1";
+        var path = LogFiles.PathOf("log.1");
         var whole = _disk.Get(path);
         var last = LogFiles.Offsets(whole)[4];
         _disk.Put(path, [.. whole[..(last + 20)], .. new byte[4000]]);
@@ -249,10 +252,10 @@ public class RecoveryTests
         Snapshot(0);
         Log(1, 5);
         Log(6, 7);
-        var whole = _disk.Get($"{Directory}/log.1");
-        _disk.Put($"{Directory}/log.1", whole[..(LogFiles.Offsets(whole)[4] + 20)]);
+        var whole = _disk.Get(LogFiles.PathOf("log.1"));
+        _disk.Put(LogFiles.PathOf("log.1"), whole[..(LogFiles.Offsets(whole)[4] + 20)]);
 
-        AssertRefused($"{Directory}/log.6", "0x4", "0x6");
+        AssertRefused(LogFiles.PathOf("log.6"), "0x4", "0x6");
     }
 
     [Fact]
@@ -260,12 +263,12 @@ public class RecoveryTests
     {
         Snapshot(0);
         Log(1, 5);
-        var header = _disk.Get($"{Directory}/log.1")[..16];
+        var header = _disk.Get(LogFiles.PathOf("log.1"))[..16];
         foreach (var bytes in new[] { header, [.. header, .. new byte[4080]] })
         {
-            _disk.Put($"{Directory}/log.6", bytes);
+            _disk.Put(LogFiles.PathOf("log.6"), bytes);
             Assert.Equal(new Zxid(5), RecoveredDirectory.From(_disk).Report.LastZxid);
-            Assert.Equal(bytes, _disk.Get($"{Directory}/log.6"));
+            Assert.Equal(bytes, _disk.Get(LogFiles.PathOf("log.6")));
         }
     }
 
@@ -274,15 +277,16 @@ public class RecoveryTests
     {
         Snapshot(0);
         Log(1, 5);
-        var header = _disk.Get($"{Directory}/log.1")[..16];
+        var header = _disk.Get(LogFiles.PathOf("log.1"))[..16];
         foreach (var bytes in new[] { [], new byte[4096], header[..7] })
         {
-            _disk.Put($"{Directory}/log.6", bytes);
+            _disk.Put(LogFiles.PathOf("log.6"), bytes);
             var report = RecoveredDirectory.From(_disk).Report;
             _disk.Crash(0);
 
             Assert.Equal(new Zxid(5), report.LastZxid);
-            Assert.StartsWith($"{Directory}/log.6: deleted", Assert.Single(report.Remarks), StringComparison.Ordinal);
+            Assert.StartsWith(
+                $"{LogFiles.PathOf("log.6")}: deleted", Assert.Single(report.Remarks), StringComparison.Ordinal);
             Assert.Equal(["log.1", "snapshot.0"], _disk.List(Directory));
         }
     }
@@ -293,9 +297,9 @@ public class RecoveryTests
         Snapshot(0);
         Log(1, 5);
         Log(8, 9);
-        _disk.Put($"{Directory}/log.6", new byte[4096]);
+        _disk.Put(LogFiles.PathOf("log.6"), new byte[4096]);
 
-        AssertRefused($"{Directory}/log.8", "0x5", "0x8");
+        AssertRefused(LogFiles.PathOf("log.8"), "0x5", "0x8");
         Assert.Contains("log.6", _disk.List(Directory));
     }
 
@@ -323,7 +327,7 @@ public class RecoveryTests
         Log(0xFFFF_FFFB, 0xFFFF_FFFE);
         Log(0x1_0000_0000, 0x1_0000_0002);
 
-        AssertRefused($"{Directory}/log.100000000", "0xfffffffe", "0x100000000");
+        AssertRefused(LogFiles.PathOf("log.100000000"), "0xfffffffe", "0x100000000");
     }
 
     [Fact]
@@ -331,7 +335,7 @@ public class RecoveryTests
     {
         Snapshot(0);
         Log(1, 5);
-        var path = $"{Directory}/log.1";
+        var path = LogFiles.PathOf("log.1");
         var offset = LogFiles.Offsets(_disk.Get(path))[2];
         _disk.FlipBit(path, (offset + 30) * 8);
 
@@ -344,7 +348,7 @@ public class RecoveryTests
         Snapshot(0);
         LogFiles.Write(_disk, LogFiles.Unpadded, new byte[31]);
 
-        Assert.StartsWith($"{Directory}/log.1: ", Refusal(), StringComparison.Ordinal);
+        Assert.StartsWith($"{LogFiles.PathOf("log.1")}: ", Refusal(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -354,8 +358,8 @@ public class RecoveryTests
         Log(1, 3);
         Log(4, 5);
         Log(6, 7);
-        _disk.FlipBit($"{Directory}/log.1", 300);
-        _disk.FlipBit($"{Directory}/log.4", 300);
+        _disk.FlipBit(LogFiles.PathOf("log.1"), 300);
+        _disk.FlipBit(LogFiles.PathOf("log.4"), 300);
 
         Assert.Equal(new Zxid(7), RecoveredDirectory.From(_disk).Report.LastZxid);
     }
@@ -390,11 +394,11 @@ public class RecoveryTests
         Snapshot(5);
         Log(1, 6);
         Log(7, 9);
-        var disk = Disturbed(beforeOpen: 1, () => _disk.Delete($"{Directory}/{name}"));
+        var disk = Disturbed(beforeOpen: 1, () => _disk.Delete(LogFiles.PathOf(name)));
 
         var error = Assert.Throws<FileNotFoundException>(() => RecoveredDirectory.From(disk));
 
-        Assert.Equal($"{Directory}/{name}", error.FileName);
+        Assert.Equal(LogFiles.PathOf(name), error.FileName);
     }
 
     // The saved name is that of an old log if Apache's server has used the directories since.
@@ -404,7 +408,7 @@ public class RecoveryTests
         Log(1, 3);
         Log(4, 6);
         new NewestLogFile(_disk, "/snapshots", Directory).Save("log.1");
-        var disk = Disturbed(beforeOpen: 2, () => _disk.Delete($"{Directory}/log.1"));
+        var disk = Disturbed(beforeOpen: 2, () => _disk.Delete(LogFiles.PathOf("log.1")));
 
         Assert.Null(new NewestLogFile(disk, "/snapshots", Directory).Missing());
         Assert.Equal(["log.4"], _disk.List(Directory));

@@ -11,7 +11,7 @@ namespace Quoll.Tests.Storage;
 /// </summary>
 public class ReplayBugTests
 {
-    private const string Directory = LogFiles.Directory;
+    private static readonly string Directory = LogFiles.Directory;
     private readonly MemoryDisk _disk = new();
 
     // The replayed delete of a missing znode lowered the parent's pzxid.
@@ -61,7 +61,7 @@ public class ReplayBugTests
             server.WriteSnapshot();
         }
 
-        _disk.Delete($"{Directory}/log.1");
+        _disk.Delete(LogFiles.PathOf("log.1"));
         var recovered = RecoveredDirectory.From(_disk);
         Assert.Equal(new Zxid(2), recovered.Report.SnapshotZxid);
         Assert.NotNull(recovered.Znode("/a"));
@@ -294,7 +294,7 @@ public class ReplayBugTests
 
         public SnapshotAlone(MemoryDisk disk, string name)
         {
-            using var reader = new SnapshotReader(disk, $"{Directory}/{name}", 1024 * 1024);
+            using var reader = new SnapshotReader(disk, LogFiles.PathOf(name), 1024 * 1024);
             _state.Load(default, reader.ReadAll);
         }
 

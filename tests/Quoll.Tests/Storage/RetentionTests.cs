@@ -6,7 +6,7 @@ namespace Quoll.Tests.Storage;
 
 public class RetentionTests
 {
-    private const string Directory = LogFiles.Directory;
+    private static readonly string Directory = LogFiles.Directory;
     private readonly MemoryDisk _disk = new();
 
     [Fact]
@@ -44,7 +44,7 @@ public class RetentionTests
     {
         Snapshots(0, 5, 9, 14);
         foreach (var name in new[] { "currentEpoch", "log.1.bak", "snapshot.gz", "writing.snapshot.1", "notes" })
-            _disk.Put($"{Directory}/{name}", []);
+            _disk.Put(LogFiles.PathOf(name), []);
 
         Assert.Equal(["snapshot.0", "snapshot.5", "snapshot.9"], Purge(1));
     }
@@ -65,11 +65,11 @@ public class RetentionTests
     {
         Snapshots(0, 5, 9, 14);
         Logs(1, 6, 10, 15);
-        var whole = _disk.Get($"{Directory}/snapshot.9");
-        _disk.Put($"{Directory}/snapshot.9", whole[..^6]);
-        _disk.Put($"{Directory}/snapshot.e", []);
-        _disk.Put($"{Directory}/snapshot.f.gz", [1]);
-        _disk.Put($"{Directory}/snapshot.10.snappy", []);
+        var whole = _disk.Get(LogFiles.PathOf("snapshot.9"));
+        _disk.Put(LogFiles.PathOf("snapshot.9"), whole[..^6]);
+        _disk.Put(LogFiles.PathOf("snapshot.e"), []);
+        _disk.Put(LogFiles.PathOf("snapshot.f.gz"), [1]);
+        _disk.Put(LogFiles.PathOf("snapshot.10.snappy"), []);
 
         Assert.Equal(["log.1", "snapshot.0"], Purge(1));
     }
@@ -136,7 +136,7 @@ public class RetentionTests
     private void Logs(params long[] zxids)
     {
         foreach (var zxid in zxids)
-            _disk.Put($"{Directory}/{DataFiles.LogName(new Zxid(zxid))}", []);
+            _disk.Put(LogFiles.PathOf(DataFiles.LogName(new Zxid(zxid))), []);
     }
 
     private IEnumerable<string> Purge(int keep) =>

@@ -9,7 +9,7 @@ namespace Quoll.Tests.Storage;
 /// <summary>Which snapshot a starting server uses if some are damaged.</summary>
 public class SnapshotChoiceTests
 {
-    private const string Directory = LogFiles.Directory;
+    private static readonly string Directory = LogFiles.Directory;
     private readonly MemoryDisk _disk = new();
 
     [Theory]
@@ -39,7 +39,7 @@ public class SnapshotChoiceTests
     public void A_copy_with_another_name_is_ignored_and_does_not_count_in_a_purge()
     {
         var disk = new DataDirectory().Log(0, 1, 3).Snapshot(new Zxid(3)).Log(0, 4, 5).Disk;
-        disk.Put($"{Directory}/snapshot.20261218", disk.Get($"{Directory}/snapshot.0"));
+        disk.Put(LogFiles.PathOf("snapshot.20261218"), disk.Get(LogFiles.PathOf("snapshot.0")));
 
         var report = RecoveredDirectory.From(disk).Report;
 
@@ -54,7 +54,7 @@ public class SnapshotChoiceTests
     public void A_copy_of_an_old_log_under_a_newer_name_hides_no_log()
     {
         var disk = new DataDirectory().Log(0, 1, 2).Log(0, 3, 9).Snapshot(new Zxid(6)).Disk;
-        disk.Put($"{Directory}/log.5", disk.Get($"{Directory}/log.1"));
+        disk.Put(LogFiles.PathOf("log.5"), disk.Get(LogFiles.PathOf("log.1")));
 
         Retention.Purge(disk, Directory, Directory, keep: 1);
 
@@ -66,7 +66,9 @@ public class SnapshotChoiceTests
     [InlineData("snapshot.100000000", 0x1_0000_0000)]
     public void The_only_snapshot_continues_after_both_its_name_and_its_end(string name, long zxid)
     {
-        _disk.Put($"{Directory}/{name}", new DataDirectory().Log(0, 1, 6).Snapshot(new Zxid(6)).Disk.Get($"{Directory}/snapshot.6"));
+        _disk.Put(
+            LogFiles.PathOf(name),
+            new DataDirectory().Log(0, 1, 6).Snapshot(new Zxid(6)).Disk.Get(LogFiles.PathOf("snapshot.6")));
 
         Assert.Equal(new Zxid(zxid), RecoveredDirectory.From(_disk).Report.LastZxid);
         Assert.Equal([$"snapshot.{zxid:x}"], _disk.List(Directory));
@@ -90,7 +92,9 @@ public class SnapshotChoiceTests
     [Fact]
     public void A_snapshot_that_ends_after_the_log_of_a_standalone_server_is_refused()
     {
-        _disk.Put($"{Directory}/snapshot.1", new DataDirectory().Log(0, 1, 6).Snapshot(new Zxid(6)).Disk.Get($"{Directory}/snapshot.6"));
+        _disk.Put(
+            LogFiles.PathOf("snapshot.1"),
+            new DataDirectory().Log(0, 1, 6).Snapshot(new Zxid(6)).Disk.Get(LogFiles.PathOf("snapshot.6")));
         Log(1, 3);
 
         Assert.Contains("do not belong together", Refusal(), StringComparison.Ordinal);
@@ -188,7 +192,7 @@ public class SnapshotChoiceTests
     {
         new SnapshotBuilder(0).Write(_disk);
         for (var zxid = 1; zxid <= 80; zxid++)
-            _disk.Put($"{Directory}/snapshot.{zxid:x}", []);
+            _disk.Put(LogFiles.PathOf($"snapshot.{zxid:x}"), []);
         Log(1, 80);
 
         var remarks = RecoveredDirectory.From(_disk).Report.Remarks;
@@ -200,9 +204,9 @@ public class SnapshotChoiceTests
     public void An_unfinished_snapshot_is_deleted()
     {
         new SnapshotBuilder(2).Write(_disk);
-        _disk.Put($"{Directory}/writing.snapshot.6", _disk.Get($"{Directory}/snapshot.2"));
-        _disk.Put($"{Directory}/snapshot.7.tmp", [1, 2, 3]);
-        _disk.Put($"{Directory}/writing.snapshot.6.gz", []);
+        _disk.Put(LogFiles.PathOf("writing.snapshot.6"), _disk.Get(LogFiles.PathOf("snapshot.2")));
+        _disk.Put(LogFiles.PathOf("snapshot.7.tmp"), [1, 2, 3]);
+        _disk.Put(LogFiles.PathOf("writing.snapshot.6.gz"), []);
 
         var report = RecoveredDirectory.From(_disk).Report;
 

@@ -10,7 +10,7 @@ namespace Quoll.Tests.Storage;
 
 public class SnapshotFileTests
 {
-    private const string Directory = LogFiles.Directory;
+    private static readonly string Directory = LogFiles.Directory;
     private readonly MemoryDisk _disk = new();
 
     [Theory]
@@ -22,7 +22,7 @@ public class SnapshotFileTests
         var path = Sample(42).Write(_disk, compression);
         var state = Load(path, 42);
 
-        Assert.Equal($"{Directory}/{name}", path);
+        Assert.Equal(LogFiles.PathOf(name), path);
         Assert.Equal([name], _disk.List(Directory));
         Assert.Equal(new Zxid(42), state.LastZxid);
         Assert.Equal(2, state.SessionCount);
@@ -220,7 +220,7 @@ public class SnapshotFileTests
             disk.Crash(seed);
             SnapshotFileWriter.RemoveUnfinished(disk, Directory);
             foreach (var name in disk.List(Directory))
-                Assert.Equal(2, Load(disk, $"{Directory}/{name}", 42).SessionCount);
+                Assert.Equal(2, Load(disk, LogFiles.PathOf(name), 42).SessionCount);
         }
     }
 

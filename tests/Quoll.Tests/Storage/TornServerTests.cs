@@ -14,7 +14,7 @@ namespace Quoll.Tests.Storage;
 /// <summary>Servers that start with a log or snapshot that a crash has torn, or that is damaged.</summary>
 public class TornServerTests
 {
-    private const string Directory = LogFiles.Directory;
+    private static readonly string Directory = LogFiles.Directory;
     private readonly MemoryDisk _disk = new();
 
     [Theory]
@@ -23,7 +23,7 @@ public class TornServerTests
     public void A_server_continues_from_a_log_torn_at_any_byte_of_its_last_record(bool isReserved)
     {
         var states = RunFive(_disk);
-        var path = $"{Directory}/log.1";
+        var path = LogFiles.PathOf("log.1");
         var whole = _disk.Get(path);
         var offsets = LogFiles.Offsets(whole);
         var before = new Zxid(offsets.Count - 2);
@@ -64,7 +64,7 @@ public class TornServerTests
     public void A_complete_transaction_that_can_not_be_applied_is_refused_with_its_offset()
     {
         RunFive(_disk);
-        var path = $"{Directory}/log.1";
+        var path = LogFiles.PathOf("log.1");
         var whole = _disk.Get(path);
         var offsets = LogFiles.Offsets(whole);
         var (offset, length) = (offsets[3], offsets[4] - offsets[3] - 13);
@@ -108,11 +108,11 @@ public class TornServerTests
         }
 
         var before = GC.GetAllocatedBytesForCurrentThread();
-        using var reader = new SnapshotReader(_disk, $"{Directory}/snapshot.5.gz", 1024 * 1024);
+        using var reader = new SnapshotReader(_disk, LogFiles.PathOf("snapshot.5.gz"), 1024 * 1024);
         var refusal = Assert.Throws<InvalidDataException>(
             () => new RecoveredState(RecoveredDirectory.Options).Load(new Zxid(5), reader.ReadAll));
 
-        Assert.StartsWith($"{Directory}/snapshot.5.gz: offset ", refusal.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"{LogFiles.PathOf("snapshot.5.gz")}: offset ", refusal.Message, StringComparison.Ordinal);
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 300 * 1024 * 1024);
     }
 

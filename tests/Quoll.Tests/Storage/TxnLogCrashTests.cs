@@ -7,7 +7,7 @@ namespace Quoll.Tests.Storage;
 /// <summary>Random logs on a disk that loses unsynced data. All confirmed transactions must survive, in their order.</summary>
 public class TxnLogCrashTests
 {
-    private const string Directory = LogFiles.Directory;
+    private static readonly string Directory = LogFiles.Directory;
 
     [Theory]
     [InlineData(4096)]

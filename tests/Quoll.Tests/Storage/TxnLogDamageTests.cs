@@ -8,7 +8,6 @@ namespace Quoll.Tests.Storage;
 /// </summary>
 public class TxnLogDamageTests
 {
-    private const string Directory = LogFiles.Directory;
     private readonly MemoryDisk _disk = new();
 
     public static TheoryData<long, int> Layouts
@@ -106,7 +105,7 @@ public class TxnLogDamageTests
     [Fact]
     public void A_file_with_only_a_header_is_empty()
     {
-        var path = $"{Directory}/log.1";
+        var path = LogFiles.PathOf("log.1");
         var header = _disk.Get(LogFiles.Write(_disk, LogFiles.Unpadded, "x"u8.ToArray()))[..16];
 
         _disk.Put(path, header);
@@ -120,7 +119,7 @@ public class TxnLogDamageTests
     [Fact]
     public void A_file_without_a_complete_header_is_empty()
     {
-        var path = $"{Directory}/log.1";
+        var path = LogFiles.PathOf("log.1");
         var header = _disk.Get(LogFiles.Write(_disk, LogFiles.Unpadded, "x"u8.ToArray()))[..16];
 
         for (var cut = 1; cut < 16; cut++)

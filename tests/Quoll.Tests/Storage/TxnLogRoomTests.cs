@@ -7,7 +7,7 @@ namespace Quoll.Tests.Storage;
 /// <summary>A log on a disk that is small, or full.</summary>
 public class TxnLogRoomTests
 {
-    private const string Directory = LogFiles.Directory;
+    private static readonly string Directory = LogFiles.Directory;
     private const int Megabyte = 1024 * 1024;
     private readonly MemoryDisk _disk = new();
 
@@ -103,8 +103,8 @@ public class TxnLogRoomTests
         log.Append(new Zxid(2), new byte[200]);
         log.End();
 
-        Assert.Equal(16 + 113, _disk.Get($"{Directory}/log.1").Length);
-        Assert.Equal(16 + 213, _disk.Get($"{Directory}/log.2").Length);
+        Assert.Equal(16 + 113, _disk.Get(LogFiles.PathOf("log.1")).Length);
+        Assert.Equal(16 + 213, _disk.Get(LogFiles.PathOf("log.2")).Length);
     }
 
     [Fact]

@@ -7,7 +7,7 @@ namespace Quoll.Tests.Storage;
 /// <summary>Distinguishes the traces of a crash from damage. Damaged records may have been confirmed, so such a log is refused.</summary>
 public class TxnLogTearTests
 {
-    private const string Directory = LogFiles.Directory;
+    private static readonly string Directory = LogFiles.Directory;
     private const int Sector = 512;
     private readonly MemoryDisk _disk = new();
 
@@ -154,7 +154,7 @@ public class TxnLogTearTests
             log.Sync();
         }
 
-        var path = $"{Directory}/log.1";
+        var path = LogFiles.PathOf("log.1");
         var whole = _disk.Get(path);
         var offsets = LogFiles.Offsets(whole);
         foreach (var sector in Enumerable.Range(1, (offsets[^1] / Sector) - 2))
@@ -179,7 +179,7 @@ public class TxnLogTearTests
             log.Sync();
         }
 
-        var path = $"{Directory}/log.15";
+        var path = LogFiles.PathOf("log.15");
         Zero(path, _disk.Get(path), 1);
 
         Assert.Equal(new Zxid(20), RecoveredDirectory.From(_disk).Report.LastZxid);
@@ -227,7 +227,7 @@ public class TxnLogTearTests
         foreach (var txn in txns)
             log.Append(new Zxid(zxid++), txn);
         log.End();
-        return $"{Directory}/log.1";
+        return LogFiles.PathOf("log.1");
     }
 
     private void Zero(string path, byte[] whole, int sector, int from = 0)

@@ -9,7 +9,7 @@ namespace Quoll.Tests.Storage;
 
 public class TxnLogTests
 {
-    private const string Directory = LogFiles.Directory;
+    private static readonly string Directory = LogFiles.Directory;
     private readonly MemoryDisk _disk = new();
 
     [Fact]
@@ -27,7 +27,7 @@ public class TxnLogTests
             + "0000000011E60398" + "00000009" + "57696B697065646961" + "42"
             + "0000000000620062" + "00000001" + "61" + "42";
         Assert.Equal(["log.1000000ab"], _disk.List(Directory));
-        Assert.Equal(Expected, Convert.ToHexString(_disk.Get($"{Directory}/log.1000000ab")));
+        Assert.Equal(Expected, Convert.ToHexString(_disk.Get(LogFiles.PathOf("log.1000000ab"))));
     }
 
     [Fact]
@@ -72,7 +72,7 @@ public class TxnLogTests
             log.Append(new Zxid(zxid), new byte[1000]);
             log.Sync();
             var written = 16 + (1013 * zxid);
-            var length = _disk.Get($"{Directory}/log.1").Length;
+            var length = _disk.Get(LogFiles.PathOf("log.1")).Length;
             Assert.True(length >= written + 4096, $"{length} bytes with {written} written");
             Assert.Equal(0, length % 8192);
         }
@@ -139,7 +139,7 @@ public class TxnLogTests
         log.Append(new Zxid(2), "two"u8);
 
         _disk.Crash(1);
-        Assert.Equal("one", Encoding.ASCII.GetString(LogFiles.Read(_disk, $"{Directory}/log.1").Txns.Single()));
+        Assert.Equal("one", Encoding.ASCII.GetString(LogFiles.Read(_disk, LogFiles.PathOf("log.1")).Txns.Single()));
     }
 
     [Fact]
@@ -211,7 +211,7 @@ public class TxnLogTests
     [InlineData("snapshot.1", null)]
     public void A_log_is_recognized_by_its_name(string name, long? zxid)
     {
-        _disk.Put($"{Directory}/{name}", []);
+        _disk.Put(LogFiles.PathOf(name), []);
 
         Assert.Equal(zxid is { } value ? [new Zxid(value)] : [], DataFiles.Logs(_disk, Directory).Select(log => log.Zxid));
     }
@@ -229,7 +229,7 @@ public class TxnLogTests
     [InlineData("writing.snapshot.1", null)]
     public void A_snapshot_is_recognized_by_its_name(string name, long? zxid)
     {
-        _disk.Put($"{Directory}/{name}", []);
+        _disk.Put(LogFiles.PathOf(name), []);
 
         Assert.Equal(zxid is { } value ? [new Zxid(value)] : [], DataFiles.Snapshots(_disk, Directory).Select(snapshot => snapshot.Zxid));
     }

@@ -9,7 +9,7 @@ namespace Quoll.Tests.Storage;
 /// <summary>Files with valid checksums and impossible content, written by a broken or a malicious program.</summary>
 public class UnlikelyFilesTests
 {
-    private const string Directory = LogFiles.Directory;
+    private static readonly string Directory = LogFiles.Directory;
     private readonly MemoryDisk _disk = new();
 
     public UnlikelyFilesTests() => _disk.CreateDirectory(Directory);

@@ -249,12 +249,14 @@ public sealed class DivergingHistoryTests : IDisposable
     [Fact]
     public void A_directory_with_the_lines_and_files_of_format_1_opens_and_loses_none_of_them()
     {
-        const string Old = $"{LogFiles.Directory}/aside.1.log.1";
+        var old = LogFiles.PathOf("aside.1.log.1");
         _ensemble.Stop(1);
         var (disk, list) = (_ensemble[1].Disk, SteppedServer.Config(3).ToString());
-        disk.Delete($"{LogFiles.Directory}/{MemberNotes.History}");
-        disk.Put($"{LogFiles.Directory}/{MembersFile.Name}", Encoding.UTF8.GetBytes($"{list}\n#was server.1=a:1:2\n#was version=0"));
-        disk.Put(Old, [1]);
+        disk.Delete(LogFiles.PathOf(MemberNotes.History));
+        disk.Put(
+            LogFiles.PathOf(MembersFile.Name),
+            Encoding.UTF8.GetBytes($"{list}\n#was server.1=a:1:2\n#was version=0"));
+        disk.Put(old, [1]);
 
         _ensemble.Start(1);
         _ensemble.Run();
@@ -263,7 +265,7 @@ public sealed class DivergingHistoryTests : IDisposable
 
         Assert.Equal(ServerState.Following, _ensemble[1].Peer.State);
         Assert.Equal(["/paid"], _ensemble.AssertSame());
-        Assert.Contains(Old, disk.Paths);
+        Assert.Contains(old, disk.Paths);
     }
 
     public void Dispose() => _ensemble.Dispose();
@@ -273,8 +275,8 @@ public sealed class DivergingHistoryTests : IDisposable
     // A standalone server starts on the folder.
     private static string[] ZnodesAside(MemoryDisk disk)
     {
-        var folder = disk.Paths.Select(path => path[..path.LastIndexOf('/')]).Distinct()
-            .Single(path => path.Contains("/aside.", StringComparison.Ordinal)
+        var folder = disk.Paths.Select(path => Path.GetDirectoryName(path)!).Distinct()
+            .Single(path => path.Contains("aside.", StringComparison.Ordinal)
                 && path.EndsWith(DataFiles.Version, StringComparison.Ordinal));
         return SteppedServer.Znodes(DirectoryReader.Read(new ServerFiles(disk, folder, folder), new PeerOptions()).State);
     }

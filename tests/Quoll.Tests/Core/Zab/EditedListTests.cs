@@ -103,7 +103,7 @@ public sealed class EditedListTests : IDisposable
     {
         Begin(ConfigOf("1 (2)"));
         _ensemble.Stop(2);
-        _ensemble[2].Disk.Delete($"{LogFiles.Directory}/{MemberNotes.History}");
+        _ensemble[2].Disk.Delete(LogFiles.PathOf(MemberNotes.History));
 
         _ensemble.Restart(2, ConfigOf("(1) 2"));
         _ensemble.Run(2_000);

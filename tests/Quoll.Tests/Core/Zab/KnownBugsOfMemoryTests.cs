@@ -195,7 +195,7 @@ public sealed class KnownBugsOfMemoryTests
         server.Crash();
         server.Start();
 
-        Assert.Contains(server.FilesAside, path => path.EndsWith("/log.100000001", StringComparison.Ordinal));
+        Assert.Contains(server.FilesAside, path => Path.GetFileName(path) == "log.100000001");
         Assert.Equal(Z.Of(2, 9), server.Reloaded().LastZxid);
     }
 

@@ -47,7 +47,8 @@ internal sealed class SteppedServer : ITestHost, IDisposable
     public MemoryDisk Disk => _disk.Files;
 
     /// <summary>The paths of the files that the server has set aside.</summary>
-    public IEnumerable<string> FilesAside => Disk.Paths.Where(path => path.Contains("/aside.", StringComparison.Ordinal));
+    public IEnumerable<string> FilesAside =>
+        Disk.Paths.Where(path => path.Contains("aside.", StringComparison.Ordinal));
 
     public FailingFileEvents FileEvents => _disk.Events;
 
@@ -128,7 +129,7 @@ internal sealed class SteppedServer : ITestHost, IDisposable
 
     /// <summary>Writes the file of <c>quoll rejoin</c>.</summary>
     public void RequestRejoin(long from) =>
-        Disk.Put($"{LogFiles.Directory}/{Quoll.Storage.MemberNotes.Rejoin}", RejoinRequest.Of(from, Now).ToBytes());
+        Disk.Put(LogFiles.PathOf(Quoll.Storage.MemberNotes.Rejoin), RejoinRequest.Of(from, Now).ToBytes());
 
     /// <summary>False if two transactions of this server and another may have the same zxid.</summary>
     public bool ChecksZxids { get; set; } = true;

@@ -24,9 +24,14 @@ public abstract class ConfigScratch : IDisposable
         GC.SuppressFinalize(this);
     }
 
+    /// <summary>Escapes the paths below <see cref="Root"/> for a zoo.cfg, a JAAS file or JSON.</summary>
+    protected string EscapePaths(string text) => Portability.EscapePaths(text, Root);
+
+    protected void WriteConfig(string text) => File.WriteAllText(CfgPath, EscapePaths(text));
+
     internal ConfigReport ReadText(string text, params (string Key, string Value)[] sets)
     {
-        File.WriteAllText(CfgPath, text);
+        WriteConfig(text);
         return ServerConfigReader.Read(CfgPath, [.. sets.Select(set => KeyValuePair.Create(set.Key, set.Value))]);
     }
 

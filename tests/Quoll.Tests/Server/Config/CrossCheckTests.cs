@@ -181,7 +181,8 @@ public class CrossCheckTests : ConfigScratch
     [Fact]
     public void The_answer_to_conf_is_the_same_as_Apaches() =>
         Assert.Equal(
-            $"clientPort=40001\nsecureClientPort=-1\ndataDir={DataDir}/version-2\ndataDirSize=67108880\ndataLogDir={DataDir}/version-2\n"
+            $"clientPort=40001\nsecureClientPort=-1\ndataDir={Path.Combine(DataDir, "version-2")}\n"
+            + $"dataDirSize=67108880\ndataLogDir={Path.Combine(DataDir, "version-2")}\n"
             + "dataLogSize=457\ntickTime=2000\nmaxClientCnxns=60\nminSessionTimeout=4000\nmaxSessionTimeout=40000\n"
             + "clientPortListenBacklog=-1\nserverId=0\n",
             ConfCommand.Render(Good("tickTime=2000"), [40001], new DirectorySizes(Data: 67108880, Log: 457)));

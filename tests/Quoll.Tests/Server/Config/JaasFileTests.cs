@@ -27,9 +27,13 @@ public sealed class JaasFileTests
     [InlineData("\"a\\\"b\\\\c\"", "a\"b\\c")]
     [InlineData("\"a\\tb\\101\\1013\\400\"", "a\tbAA3 0")]
     [InlineData("\"pässword // no comment, #1; {}\"", "pässword // no comment, #1; {}")]
-    [InlineData("\"a${/}b$c${{x}}${\"", "a/b$c${{x}}${")]
+    [InlineData("\"b$c${{x}}${\"", "b$c${{x}}${")]
     public void Values_are_words_or_texts_in_double_quotes(string written, string value) =>
         Assert.Equal(value, Good($"S {{ a.B required k={written}; }};").Sections["S"][0].Options["k"]);
+
+    [Fact]
+    public void A_slash_in_braces_is_the_separator_of_the_system() =>
+        Assert.Equal(Path.Combine("a", "b"), Good("S { a.B required k=\"a${/}b\"; };").Sections["S"][0].Options["k"]);
 
     [Fact]
     public void Java_properties_in_values_are_replaced()

@@ -61,7 +61,7 @@ public sealed class JvmFlagsTests : ConfigScratch
     {
         var elsewhere = Path.Combine(Directory.CreateDirectory(Path.Combine(Root, "elsewhere")).FullName, "java.env");
         File.WriteAllText(elsewhere, script);
-        foreach (var text in (string[])[script, $". {elsewhere}"])
+        foreach (var text in (string[])[script, $". '{elsewhere}'"])
         {
             var read = Read("java.env", text);
 
@@ -159,7 +159,7 @@ public sealed class JvmFlagsTests : ConfigScratch
 
         var read = Read("java.env", """
             source "$ZOOCFGDIR/more.sh"
-            JVMFLAGS="-Dzookeeper.security.auth_to_local=$RULE -Dzookeeper.audit.file=$ZOOCFGDIR/audit"
+            JVMFLAGS="-Dzookeeper.security.auth_to_local=$RULE -Dzookeeper.audit.file='$ZOOCFGDIR/audit'"
             """);
 
         Assert.Equal(@"RULE:[2:$1](\Qa\E)", read.Find("security.auth_to_local")!.Value);
@@ -235,6 +235,7 @@ public sealed class JvmFlagsTests : ConfigScratch
     [Fact]
     public void A_file_of_flags_for_Java_is_refused_if_it_has_a_setting()
     {
+        Assert.SkipWhen(Root.Contains(' '), "a space in the temporary directory would end the flag");
         File.WriteAllText(Path.Combine(Root, "flags"), Enforce);
 
         var read = ReadFlags("JDK_JAVA_OPTIONS", $"@{Root}/flags");
@@ -301,7 +302,7 @@ public sealed class JvmFlagsTests : ConfigScratch
 
     private ConfigReport Read(string file, string script, string lines = "")
     {
-        File.WriteAllText(CfgPath, $"dataDir={DataDir}\nclientPort=2181\n{lines}\n");
+        WriteConfig($"dataDir={DataDir}\nclientPort=2181\n{lines}\n");
         File.WriteAllText(Path.Combine(Root, file), script);
         return ServerConfigReader.Read(CfgPath, [], _environment.GetValueOrDefault);
     }

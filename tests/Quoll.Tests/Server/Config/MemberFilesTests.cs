@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using System.Text;
 using Quoll.Core.Quorum;
 using Quoll.Server.Config;
@@ -16,7 +17,8 @@ public sealed class MemberFilesTests : IDisposable
 
         Save(7, "server.2=b:1:2;2181\nserver.1=a:1:2;2181\nserver.3=c:1:2:observer;2181");
 
-        Assert.Equal($"# lock service\ntickTime=500\ndataDir=/data\ndynamicConfigFile={File("zoo.cfg.dynamic.7")}\n", Read("zoo.cfg"));
+        var listed = Portability.EscapePaths(File("zoo.cfg.dynamic.7"), _folder.FullName);
+        Assert.Equal($"# lock service\ntickTime=500\ndataDir=/data\ndynamicConfigFile={listed}\n", Read("zoo.cfg"));
         Assert.Equal(
             "server.1=a:1:2:participant;0.0.0.0:2181\nserver.2=b:1:2:participant;0.0.0.0:2181\nserver.3=c:1:2:observer;0.0.0.0:2181",
             Read("zoo.cfg.dynamic.7"));
@@ -24,10 +26,10 @@ public sealed class MemberFilesTests : IDisposable
     }
 
     [Fact]
+    [UnsupportedOSPlatform("windows")]
     public void The_copy_of_the_configuration_is_as_private_as_the_original()
     {
-        if (OperatingSystem.IsWindows())
-            return;
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no file modes");
         const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         Write("ssl.keyStore.password=hush\nserver.1=a:1:2\n");
         System.IO.File.SetUnixFileMode(File("zoo.cfg"), Private);
@@ -76,6 +78,7 @@ public sealed class MemberFilesTests : IDisposable
     [Fact]
     public void A_link_to_the_configuration_stays_a_link()
     {
+        Portability.RequireSymbolicLinks();
         System.IO.File.WriteAllText(File("real.cfg"), "server.1=a:1:2\n");
         System.IO.File.CreateSymbolicLink(File("zoo.cfg"), File("real.cfg"));
 

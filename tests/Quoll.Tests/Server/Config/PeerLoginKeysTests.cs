@@ -67,7 +67,7 @@ public sealed class PeerLoginKeysTests : ConfigScratch
     private ConfigReport Login(string jaas, params string[] more)
     {
         var file = Path.Combine(Root, "jaas.conf");
-        File.WriteAllText(file, jaas);
+        File.WriteAllText(file, EscapePaths(jaas));
         File.WriteAllText(Keys, "");
         Directory.CreateDirectory(DataDir);
         File.WriteAllText(Path.Combine(DataDir, "myid"), "1");

@@ -41,10 +41,10 @@ public sealed class SaslKeysTests : ConfigScratch
     public void The_file_may_be_named_in_the_flags_for_Java()
     {
         Write($$"""Server { {{Login}} user_bob="x"; };""");
-        System.IO.File.WriteAllText(CfgPath, $"dataDir={DataDir}\nclientPort=2181\n");
+        WriteConfig($"dataDir={DataDir}\nclientPort=2181\n");
 
         var result = ServerConfigReader.Read(
-            CfgPath, [], name => name == "JVMFLAGS" ? $"-Xmx1g -Djava.security.auth.login.config={File}" : null);
+            CfgPath, [], name => name == "JVMFLAGS" ? $"-Xmx1g -Djava.security.auth.login.config='{File}'" : null);
 
         Assert.Equal(["bob"], result.Config!.Sasl.Passwords!.Keys);
     }
@@ -145,6 +145,7 @@ public sealed class SaslKeysTests : ConfigScratch
     [InlineData("file://")]
     public void The_file_with_the_keys_may_be_written_as_for_Java(string before)
     {
+        Assert.SkipWhen(before == "file://" && OperatingSystem.IsWindows(), "a drive letter cannot follow file://");
         Write($$"""Server { {{Kerberos}} useKeyTab=true keyTab="{{before}}{{File}}" principal="zookeeper/host@HOME"; };""");
 
         Assert.Equal(File, Path.GetFullPath(Good(LoginFile).Sasl.Service!.Keytab!));
@@ -261,5 +262,5 @@ public sealed class SaslKeysTests : ConfigScratch
         return Assert.Single(read.Warnings, IsOfFile);
     }
 
-    private void Write(string text) => System.IO.File.WriteAllText(File, text);
+    private void Write(string text) => System.IO.File.WriteAllText(File, EscapePaths(text));
 }

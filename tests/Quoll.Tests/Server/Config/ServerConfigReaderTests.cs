@@ -233,7 +233,8 @@ public class ServerConfigReaderTests : ConfigScratch
     public void A_file_in_UTF_16_is_read(string encoding)
     {
         var to = System.Text.Encoding.GetEncoding(encoding);
-        File.WriteAllBytes(CfgPath, [.. to.GetPreamble(), .. to.GetBytes($"dataDir={DataDir}\r\nclientPort=2181\r\n")]);
+        var text = EscapePaths($"dataDir={DataDir}\r\nclientPort=2181\r\n");
+        File.WriteAllBytes(CfgPath, [.. to.GetPreamble(), .. to.GetBytes(text)]);
 
         Assert.Equal(2181, ServerConfigReader.Read(CfgPath, []).Config!.Listen.Port);
     }
@@ -334,7 +335,7 @@ public class ServerConfigReaderTests : ConfigScratch
     [Fact]
     public void Java_properties_count_if_the_file_lacks_the_setting()
     {
-        File.WriteAllText(CfgPath, $"dataDir={DataDir}\nclientPort=2181\nsnapCount=500\n");
+        WriteConfig($"dataDir={DataDir}\nclientPort=2181\nsnapCount=500\n");
         File.WriteAllText(Path.Combine(Root, "java.env"), "# -Djute.maxbuffer=1\nexport JVMFLAGS=\"-Xmx1g -Djute.maxbuffer=5000000\"\n");
 
         var read = ServerConfigReader.Read(CfgPath, [], name => name == "SERVER_JVMFLAGS"
@@ -349,7 +350,7 @@ public class ServerConfigReaderTests : ConfigScratch
     [Fact]
     public void The_few_Java_properties_without_the_prefix_count_too()
     {
-        File.WriteAllText(CfgPath, $"dataDir={DataDir}\nclientPort=2181\n");
+        WriteConfig($"dataDir={DataDir}\nclientPort=2181\n");
 
         var config = ServerConfigReader.Read(CfgPath, [], name => name == "JVMFLAGS"
             ? "-Dreadonlymode.enabled=true -Dznode.container.maxPerMinute=7"

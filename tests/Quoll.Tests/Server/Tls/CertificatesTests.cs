@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Quoll.Protocol.Platform;
 using Quoll.Server.Tls;
 
 namespace Quoll.Tests.Server.Tls;
@@ -21,6 +22,7 @@ public sealed class CertificatesTests : SecurityScratch
     [InlineData("", "TLS_AES_256_GCM_SHA384")]
     public async Task Suites_of_one_version_are_served_by_that_version(string versions, string suites)
     {
+        RequireChoiceOfSuites();
         Start(versions, $"ssl.ciphersuites={suites}");
 
         Assert.Null(await RefusalOfAsync(Maker.Issue(Authority, "alice")));
@@ -32,6 +34,7 @@ public sealed class CertificatesTests : SecurityScratch
     [InlineData("", "TLS_KRB5_WITH_RC4_128_MD5", "and the suites in ssl.ciphersuites")]
     public void Suites_that_allow_no_handshake_are_refused_at_the_start(string versions, string suites, string reason)
     {
+        RequireChoiceOfSuites();
         var error = Assert.Throws<KeyStoreException>(() => Start(versions, $"ssl.ciphersuites={suites}"));
 
         Assert.Contains(reason, error.Message, StringComparison.Ordinal);
@@ -210,4 +213,7 @@ public sealed class CertificatesTests : SecurityScratch
         Assert.Null(Security.Stores.Fault);
         Assert.NotSame(before, Security.Stores.Current);
     }
+
+    private static void RequireChoiceOfSuites() =>
+        Assert.SkipUnless(SystemTls.ChoosesSuites, "this system cannot choose cipher suites");
 }

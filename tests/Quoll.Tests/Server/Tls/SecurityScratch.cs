@@ -62,7 +62,7 @@ public abstract class SecurityScratch : StoreScratch, ILogger
         var (prefix, ports) = settings.Contains("sslQuorum=true")
             ? ("ssl.quorum.", "server.1=a:2888:3888;2181\nserver.2=b:2888:3888;2181\ninitLimit=5\nsyncLimit=2")
             : ("ssl.", "secureClientPort=2281");
-        var file = Write("zoo.cfg", string.Join('\n', [
+        var file = WriteConfig(string.Join('\n', [
             $"dataDir={PathOf("")}", ports, $"{prefix}keyStore.location={PathOf("server.pem")}",
             $"{prefix}trustStore.location={PathOf("ca.pem")}", $"{prefix}handshakeDetectionTimeoutMillis=60000", .. settings]));
         var read = ServerConfigReader.Read(file, [], _ => null);

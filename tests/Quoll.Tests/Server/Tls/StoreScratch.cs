@@ -33,6 +33,8 @@ public abstract class StoreScratch : IDisposable
         return path;
     }
 
+    private protected string WriteConfig(string text) => Write("zoo.cfg", Portability.EscapePaths(text, _directory));
+
     private protected TlsStores Open(StoreSettings settings) => new(settings, Clock);
 
     /// <summary>Returns the error with which a key store is refused, without the part that names the file.</summary>

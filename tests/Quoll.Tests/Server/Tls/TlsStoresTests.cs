@@ -107,6 +107,7 @@ public class TlsStoresTests : StoreScratch
     [Fact]
     public void A_secret_that_Kubernetes_replaces_by_a_link_is_used()
     {
+        Portability.RequireSymbolicLinks();
         WriteSecret("1", "old");
         Directory.CreateSymbolicLink(PathOf("..data"), "1");
         foreach (var file in (string[])["tls.crt", "tls.key", "ca.crt"])
