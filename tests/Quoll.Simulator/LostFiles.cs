@@ -44,11 +44,13 @@ internal static class LostFiles
     /// <summary>Puts other files in place of all those of a stopped server.</summary>
     public static void ReplaceFiles(this SimServer server, Dictionary<string, byte[]> files)
     {
-        foreach (var directory in server.Disk.Paths.Select(path => Path.GetDirectoryName(path)!).Distinct().ToList())
+        // Path.GetDirectoryName would change the separators on Windows, and the disk compares paths as text.
+        var directories = server.Disk.Paths.Select(path => path[..^(Path.GetFileName(path).Length + 1)]);
+        foreach (var directory in directories.Distinct().ToList())
             server.Delete(directory, _ => true);
         foreach (var (path, bytes) in files)
             server.Disk.Put(path, bytes);
-        server.Lanes.NamedFolders.AddRange(files.Keys.Where(path => path.Contains("/aside.", StringComparison.Ordinal)));
+        server.Lanes.NamedFolders.AddRange(files.Keys.Where(path => path.Contains("aside.", StringComparison.Ordinal)));
     }
 
     /// <summary>Deletes files of a stopped server.</summary>
