@@ -105,10 +105,8 @@ test_project() {
 last_release=$(sed -nE 's/^\| [0-9.]+ \| ([0-9a-f]{7,}) \|.*/\1/p' RELEASING.md | tail -n 1)
 
 # Usage: clone_last_release FOLDER
-# Up to 0.2.1459, an advisory for any NuGet package is an error, and nobody can update the packages of a release.
 clone_last_release() {
-  git clone --quiet --no-checkout . "$1" && git -C "$1" checkout --quiet --detach "$last_release" &&
-    echo '-property:NuGetAudit=false' > "$1/Directory.Build.rsp"
+  git clone --quiet --no-checkout . "$1" && git -C "$1" checkout --quiet --detach "$last_release"
 }
 
 # Usage: publish_native CHECKOUT FOLDER

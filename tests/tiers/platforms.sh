@@ -24,8 +24,6 @@ build_platform_files() (
   [ -n "${3:-}" ] ||
     dotnet publish src/Quoll.Cli --configuration Release --verbosity quiet -p:RunAnalyzers=false || exit
   for kind in deb archive image helm; do
-    # The archive of 0.2.1459 has neither a script of its own nor an installer.
-    [ -d "packaging/$kind" ] || continue
     COMPRESSION=1 "packaging/$kind/build.sh" "$2.new" "$program" || exit
   done
   mv "$2.new" "$2"
