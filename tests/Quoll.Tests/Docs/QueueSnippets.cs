@@ -16,23 +16,56 @@ public sealed class QueueSnippets : SnippetHost
         Task waiting = barrier.WaitAsync(stop).AsTask();      // elsewhere
         await barrier.RemoveAsync();
         await waiting;
+        Assert.False(await barrier.IsSetAsync(stop));
+
+        // The page's lines leave no place for a check. Replies come in order, so the wait has read the barrier here.
+        await barrier.SetAsync(stop);
+        waiting = barrier.WaitAsync(stop).AsTask();
+        Assert.True(await barrier.IsSetAsync(stop));
+        await client.SyncAsync("/deploy", stop);
+        Assert.False(waiting.IsCompleted);
+        await barrier.RemoveAsync(stop);
+        await waiting;
     }
 
     [Fact]
     public async Task A_double_barrier_lets_all_in_and_out_together()
     {
-        var stop = Token;
-        await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => TakePartAsync(Connect())));
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(Token);
+        deadline.CancelAfter(TimeSpan.FromMinutes(2));
+        var (stop, entered, slowStep) = (deadline.Token, 0, new TaskCompletionSource());
+        var observer = new DoubleBarrier(Connect(), "/batch/step-7", members: 5);
 
-        async Task TakePartAsync(ZooKeeperClient client)
+        Task[] four = [.. Enumerable.Range(0, 4).Select(_ => TakePartAsync(Connect(), Task.CompletedTask))];
+        while (await observer.CountAsync(stop) < 4)
+            Assert.Equal(0, Volatile.Read(ref entered));
+        Assert.Equal(4, await observer.CountAsync(stop));
+        Assert.Equal(0, Volatile.Read(ref entered));
+
+        // Of the members that wait to leave, at most one keeps its znode.
+        var fifth = TakePartAsync(Connect(), slowStep.Task);
+        while (await observer.CountAsync(stop) > 2)
+            Assert.DoesNotContain(four, member => member.IsCompleted);
+        Assert.InRange(await observer.CountAsync(stop), 1, 2);
+        Assert.DoesNotContain(four, member => member.IsCompleted);
+
+        slowStep.SetResult();
+        await Task.WhenAll([.. four, fifth]);
+        Assert.Equal(5, entered);
+
+        async Task TakePartAsync(ZooKeeperClient client, Task step)
         {
             var barrier = new DoubleBarrier(client, "/batch/step-7", members: 5);
             await using BarrierTicket ticket = await barrier.EnterAsync(stop);
             await ComputeAsync(ticket.Lost);
             await ticket.LeaveAsync(stop);                        // returns when all five have finished
-        }
 
-        static Task ComputeAsync(CancellationToken lost) => lost.IsCancellationRequested ? Task.FromCanceled(lost) : Task.CompletedTask;
+            Task ComputeAsync(CancellationToken lost)
+            {
+                Interlocked.Increment(ref entered);
+                return step.WaitAsync(lost);
+            }
+        }
     }
 
     [Fact]
