@@ -7,9 +7,9 @@ internal static class Tier
     public const string Extended = "extended";
 
     public static TRow InExtendedTier<TRow>(this TRow row)
-        where TRow : ITheoryDataRow
+        where TRow : TheoryDataRowBase
     {
-        (row.Traits ??= [])[Trait] = [Extended];
+        row.Traits[Trait] = [Extended];
         return row;
     }
 }
