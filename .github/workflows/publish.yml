@@ -23,6 +23,8 @@ jobs:
     environment: publish
     permissions:
       contents: write
+      # nuget.org exchanges the job's identity token for a key.
+      id-token: write
     env:
       TAG: ${{ inputs.tag }}
     steps:
@@ -44,6 +46,13 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
         run: gh release download "$TAG" --dir "$RUNNER_TEMP/release"
+      # A stored key of nuget.org would expire between releases. This one lasts for an hour, so it is fetched late.
+      - name: Get a key from nuget.org
+        id: nuget
+        if: vars.NUGET_USER != ''
+        uses: NuGet/login@v1
+        with:
+          user: ${{ vars.NUGET_USER }}
       - name: Push the image, the chart and the packages
         env:
           IMAGE_REPOSITORY: ${{ vars.IMAGE_REPOSITORY }}
@@ -51,7 +60,7 @@ jobs:
           REGISTRY_USER: ${{ vars.REGISTRY_USER }}
           REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD }}
           NUGET_SOURCE: ${{ vars.NUGET_SOURCE }}
-          NUGET_API_KEY: ${{ secrets.NUGET_API_KEY }}
+          NUGET_API_KEY: ${{ steps.nuget.outputs.NUGET_API_KEY || secrets.NUGET_API_KEY }}
         run: packaging/release/publish.sh "$RUNNER_TEMP/release" "${TAG#v}"
       - name: Make the release public
         env:
