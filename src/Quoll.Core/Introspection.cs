@@ -70,6 +70,9 @@ public sealed class Introspection
     /// <summary>The log has no room, or a member could not save a new epoch. Only the former stops writes.</summary>
     internal bool IsDiskFull => !(_peer.CanBeginEpoch ?? _replica.State.DiskHasFreeSpace);
 
+    /// <inheritdoc cref="ServingState.RefusesSessions"/>
+    internal bool RefusesSessions => _replica.State.RefusesSessions;
+
     /// <summary>On the leader: the pairs of active followers that have no connection for elections.</summary>
     internal IEnumerable<(long Lower, long Higher)> BrokenLinks =>
         from lower in ActiveFollowers

@@ -63,6 +63,12 @@ public sealed record PeerOptions
         init;
     }
 
+    /// <summary>
+    /// While only this server cannot write, it resumes no sessions. A client that knows no other server would otherwise
+    /// keep the locks that it can neither use nor release.
+    /// </summary>
+    internal bool LetsSessionsExpireWhenFull { get; init; }
+
     /// <summary>Any other leader hands over to one of these servers (<c>preferredLeaders</c>).</summary>
     internal IReadOnlyList<long> PreferredLeaders { get; init; } = [];
 

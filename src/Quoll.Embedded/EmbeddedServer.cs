@@ -63,7 +63,7 @@ internal sealed class EmbeddedServer : IAsyncDisposable, IDisposable
             return "it has not started";
         try
         {
-            return await host.Loop.AskAsync(ServerReadiness.WhyNot).ConfigureAwait(false);
+            return await host.Loop.AskAsync(ServerReadiness.WhyNotForOwnClient).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {

@@ -2,7 +2,9 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Quoll.Embedded;
 
-/// <summary>Gives the answer of the admin server's <c>/readyz</c>.</summary>
+/// <summary>
+/// Gives the answer of the admin server's <c>/readyz</c>, but also fails while a full disk keeps the client out.
+/// </summary>
 internal sealed class ServerHealthCheck(EmbeddedServer server) : IHealthCheck
 {
     public async Task<HealthCheckResult> CheckHealthAsync(

@@ -6,6 +6,9 @@ namespace Quoll.Server;
 /// <param name="OwnsHeap">The server may force collections, and set the limit of the heap.</param>
 internal sealed record ProcessShare(Func<long, ProcessMemory> Memory, Func<string, string?> Variable, bool OwnsHeap)
 {
+    /// <summary>The process also has a client, which by default knows no other server.</summary>
+    public bool HasOwnClient { get; private init; }
+
     /// <summary>The share of <c>quoll serve</c>.</summary>
     public static ProcessShare Whole { get; } =
         new(_ => ProcessMemory.Own, Environment.GetEnvironmentVariable, OwnsHeap: true);
@@ -14,5 +17,5 @@ internal sealed record ProcessShare(Func<long, ProcessMemory> Memory, Func<strin
     /// The share of an embedded server. Variables such as <c>NOTIFY_SOCKET</c> are the application's.
     /// </summary>
     public static ProcessShare Guest { get; } =
-        new(tree => ProcessMemory.Own.OfGuest(tree), _ => null, OwnsHeap: false);
+        new(tree => ProcessMemory.Own.OfGuest(tree), _ => null, OwnsHeap: false) { HasOwnClient = true };
 }

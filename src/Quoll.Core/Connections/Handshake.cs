@@ -210,6 +210,8 @@ internal sealed class Handshake
             Refuse(client);
         else if (IsReadOnly && _database.Sessions.ContainsKey(sessionId))
             _service.Disconnect(client, CloseReason.ReadOnly);   // it may be alive, but there is no leader to ask
+        else if (session is not { IsLocal: true } && _service.State.RefusesSessions)
+            _service.Disconnect(client, CloseReason.DiskFull);   // asking the leader would renew the session
         else if (session is not { IsLocal: true } && Route?.TryRevalidate(client, sessionId, timeout) == true)
             AwaitRevalidated(client, _service.Track(sessionId, timeout));
         else

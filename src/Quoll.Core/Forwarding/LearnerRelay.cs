@@ -106,7 +106,13 @@ internal sealed class LearnerRelay(Func<ClientService> service, PeerLane peers) 
             peers.Send(sync.Observer!.Link, PacketType.Sync, default);   // after all commits sent before
     }
 
-    public void OnOthersHaveSpace() => Service.Dismissals.ShedRefusedWriters();
+    // The leader repeats this each tick, and stops when the others cannot write either.
+    public void OnOthersHaveSpace()
+    {
+        if (Service.Database.Options is { LetsSessionsExpireWhenFull: true } options)
+            Service.State.RefusesSessionsUntil = Service.State.Clock.Real + (2L * options.TickTime);
+        Service.Dismissals.ShedRefusedWriters();
+    }
 
     public ReadOnlySpan<byte> TakeTouched()
     {

@@ -45,6 +45,12 @@ internal sealed class ServingState(PeerClock clock)
     /// <summary>False while the disk is full: the server refuses changes and still answers reads.</summary>
     public bool DiskHasFreeSpace { get; set; } = true;
 
+    /// <summary>The end of the time in which a full disk keeps clients from resuming their sessions here.</summary>
+    public Instant? RefusesSessionsUntil { get; set; }
+
+    /// <inheritdoc cref="PeerOptions.LetsSessionsExpireWhenFull"/>
+    public bool RefusesSessions => !DiskHasFreeSpace && clock.Real < RefusesSessionsUntil;
+
     /// <summary>False while the audit log takes no more records: then the server reads no requests.</summary>
     public bool AuditHasCapacity { get; set; } = true;
 

@@ -15,10 +15,11 @@ internal static class PeerSettings
     public static PeerOptions Of(ServerConfig config) => Of(config, ProcessShare.Whole);
 
     public static PeerOptions Of(ServerConfig config, ProcessShare share) =>
-        Of(config, share.Memory(config.Limits.TreeSize).Divide(config.Limits.TreeSize));
+        Of(config, share, share.Memory(config.Limits.TreeSize).Divide(config.Limits.TreeSize));
 
-    private static PeerOptions Of(ServerConfig config, MemoryLimits memory) => config.Peer with
+    private static PeerOptions Of(ServerConfig config, ProcessShare share, MemoryLimits memory) => config.Peer with
     {
+        LetsSessionsExpireWhenFull = share.HasOwnClient,
         Memory = memory,
         OutstandingBytesLimit = memory.Requests,
         Seed = BitConverter.ToUInt64(Guid.NewGuid().ToByteArray()),

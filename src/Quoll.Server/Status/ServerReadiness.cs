@@ -13,4 +13,8 @@ internal static class ServerReadiness
         { Introspection.LacksLease: true } => "it has lost contact with the quorum",
         _ => null,
     };
+
+    /// <summary>The same for an application whose client depends on this server alone.</summary>
+    public static string? WhyNotForOwnClient(QuorumPeer peer) => WhyNot(peer)
+        ?? (peer.Introspection.RefusesSessions ? "its disk is full, and the other servers have space" : null);
 }
