@@ -27,6 +27,8 @@ internal static class EmptyValues
             if (meaning == EmptyValue.Unset || (meaning == EmptyValue.UnsetWithoutPrometheus && !hasMetrics))
             {
                 report.Warn(setting, $"{setting.Key} is empty, and counts as not set");
+                if (OwnDefault(setting.Key, report) is { } fallback)
+                    yield return fallback;
             }
             else if (meaning is EmptyValue.False or EmptyValue.Loopback)
             {
@@ -40,4 +42,8 @@ internal static class EmptyValues
             }
         }
     }
+
+    // An embedded server has defaults of its own, which the empty value has displaced.
+    private static Setting? OwnDefault(string key, ConfigReport report) => report.Stated.FirstOrDefault(
+        setting => setting is { Standing: Standing.Fallback, IsJavaProperty: false } && setting.Key == key);
 }

@@ -98,8 +98,31 @@ public sealed class EmbeddedSettingsTests : ConfigScratch
     [InlineData("\"logLevel\": \"Debug\"", "Logging:LogLevel:Quoll.Server")]
     [InlineData("\"admin.serverPort\": 8081", "admin.enableServer=true")]
     [InlineData("\"tickTme\": 100", "did you mean tickTime?")]
+    [InlineData("\"sslQuorom\": true", "did you mean sslQuorum?")]
     public void A_setting_without_an_effect_gets_a_warning(string settings, string advice) => Assert.Contains(
         advice, Assert.Single(Read("Development", settings).Warnings).Message, StringComparison.Ordinal);
+
+    [Fact]
+    public void An_empty_value_leaves_the_admin_server_off_but_a_separate_server_keeps_its_default()
+    {
+        var separate = ReadWith("admin.enableServer=");
+        var inFile = Read("Development", $"\"file\": \"{EscapePaths(CfgPath)}\"");
+        var inSection = Read("Development", "\"admin.enableServer\": \"\"");
+
+        Assert.Equal((true, false, false), (IsAdminOn(separate), IsAdminOn(inFile), IsAdminOn(inSection)));
+        Assert.EndsWith("counts as not set", Assert.Single(inSection.Warnings).Message, StringComparison.Ordinal);
+
+        static bool IsAdminOn(ConfigReport read) => read.Config!.Admin.Http.IsOn;
+    }
+
+    [Fact]
+    public void Only_an_embedded_server_lets_sessions_expire_when_its_disk_is_full()
+    {
+        var config = Read("Development", "").Config!;
+
+        Assert.True(PeerSettings.Of(config, ProcessShare.Guest).LetsSessionsExpireWhenFull);
+        Assert.False(PeerSettings.Of(config, ProcessShare.Whole).LetsSessionsExpireWhenFull);
+    }
 
     [Fact]
     public void Each_key_may_be_written_in_any_case()
