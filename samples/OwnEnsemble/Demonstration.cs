@@ -16,7 +16,7 @@ internal sealed class Demonstration(string address, string directory)
     private readonly Dictionary<int, Process> _copies = [];
     private readonly Channel<(int Copy, string? Line)> _output = Channel.CreateUnbounded<(int, string?)>();
 
-    /// <param name="address">An address of this machine, at which the copies take the ports 2191 to 2199.</param>
+    /// <param name="address">A name or address of this machine, at which the copies take ports 2191 to 2199.</param>
     public static async Task RunAsync(string address)
     {
         var directory = Directory.CreateTempSubdirectory("quoll-demo-");
@@ -81,7 +81,7 @@ internal sealed class Demonstration(string address, string directory)
             $"--Quoll:dataDir={data}", $"--Quoll:clientPortAddress={address}", $"--Quoll:clientPort={2190 + id}",
             .. Ids.Select(each => $"--Quoll:server.{each}={address}:{2193 + each}:{2196 + each}"),
             "--ZooKeeper:SessionTimeout=00:00:04", "--Logging:LogLevel:Default=Error", "--environment=Production",
-            $"--urls=http://{address}:0", $"--contentRoot={AppContext.BaseDirectory}",
+            "--urls=http://127.0.0.1:0", $"--contentRoot={AppContext.BaseDirectory}",
         ];
         var copy = _copies[id] =
             Process.Start(new ProcessStartInfo(Environment.ProcessPath!, arguments) { RedirectStandardOutput = true })!;

@@ -50,8 +50,7 @@ internal static class OtlpCall
         }
         finally
         {
-            foreach (var certificate in certificates)
-                certificate.Dispose();
+            certificates.ToList().ForEach(certificate => certificate.Dispose());
         }
     }
 

@@ -82,9 +82,14 @@ internal sealed class BenchTarget : IAsyncDisposable
         }
         finally
         {
-            foreach (var client in _clients)
-                await client.DisposeAsync();
+            await CloseSessionsAsync();
         }
+    }
+
+    private async Task CloseSessionsAsync()
+    {
+        foreach (var client in _clients)
+            await client.DisposeAsync();
     }
 
     private async Task DeleteAsync()

@@ -95,8 +95,7 @@ public sealed class TreeCache : IAsyncDisposable
         }
         finally
         {
-            lock (_gate)
-                _feeds.Remove(feed);
+            Remove(feed);
         }
 
         if (_failure is not null)
@@ -140,6 +139,12 @@ public sealed class TreeCache : IAsyncDisposable
         }
 
         return feed;
+    }
+
+    private void Remove(TreeFeed feed)
+    {
+        lock (_gate)
+            _feeds.Remove(feed);
     }
 
     private async Task EndWithAsync(Func<Task> loop)

@@ -53,11 +53,16 @@ internal sealed class NameMemory(Func<string, Task<IPAddress[]>> resolve)
         }
         finally
         {
-            lock (_gate)
-            {
-                _known.OnAnswer(host, found);
-                _asked.Remove(host);
-            }
+            OnAnswer(host, found);
+        }
+    }
+
+    private void OnAnswer(string host, IPAddress[]? found)
+    {
+        lock (_gate)
+        {
+            _known.OnAnswer(host, found);
+            _asked.Remove(host);
         }
     }
 }

@@ -92,6 +92,11 @@ internal sealed class EventLoop : IDisposable
         }
         finally
         {
+            StopWaiting();
+        }
+
+        void StopWaiting()
+        {
             lock (_gate)
                 _waiting.RemoveAll(each => each.Met == met);
         }

@@ -74,6 +74,11 @@ internal sealed class SortedArchive(string root, Action<string> warn, int chunkL
         }
         finally
         {
+            await CloseAsync();
+        }
+
+        async ValueTask CloseAsync()
+        {
             foreach (var reader in readers)
                 await reader.DisposeAsync();
         }

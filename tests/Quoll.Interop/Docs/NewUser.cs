@@ -88,6 +88,15 @@ public sealed class NewUser : IDisposable
         return Path.Combine(project, "bin/Debug/net10.0/program");
     }
 
+    /// <summary>Publishes the same sample, trimmed and with its own runtime.</summary>
+    public async Task<string> OwnEnsembleTrimmedAsync()
+    {
+        var project = WriteOwnEnsemble("trimmed", """<PackageReference Include="Quoll.Embedded" Version="*" />""");
+        await WriteFeedAsync(project);
+        await PublishTrimmedAsync(project, Path.Combine(project, "published"));
+        return Path.Combine(project, "published/program");
+    }
+
     /// <summary>Builds the same sample with a reference to the project in a submodule.</summary>
     public async Task<string> OwnEnsembleFromSubmoduleAsync()
     {
@@ -214,16 +223,18 @@ public sealed class NewUser : IDisposable
         return Path.Combine(_directory, "built", "hold-a-lock");
     }
 
-    // The trimmer's warnings are errors, including those about code in the packages.
     private async Task<string> PublishAsync()
     {
         await ProgramAsync();
         var published = Path.Combine(_directory, "published");
-        await DotNetAsync(
-            Project, "publish", "--use-current-runtime", "--self-contained", "-p:PublishTrimmed=true", "-p:TrimmerSingleWarn=false",
-            "-p:TreatWarningsAsErrors=true", "--output", published);
+        await PublishTrimmedAsync(Project, published);
         return Path.Combine(published, "hold-a-lock");
     }
+
+    // The trimmer's warnings are errors, including those about code in the packages.
+    private static Task PublishTrimmedAsync(string project, string output) => DotNetAsync(
+        project, "publish", "--use-current-runtime", "--self-contained", "-p:PublishTrimmed=true",
+        "-p:TrimmerSingleWarn=false", "-p:TreatWarningsAsErrors=true", "--output", output);
 
     private static async Task DotNetAsync(string where, params string[] arguments)
     {

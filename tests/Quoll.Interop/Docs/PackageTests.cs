@@ -25,6 +25,11 @@ public sealed class PackageTests(RecipeServers servers, NewUser user)
     public async Task Three_copies_of_a_service_form_their_own_ensemble_with_packages() =>
         await LifeTests.DemonstratesAsync(await user.OwnEnsembleFromPackagesAsync(), "127.0.11.3");
 
+    [Fact]
+    [Trait("runs", "nightly")]
+    public async Task Trimmed_copies_of_a_service_find_each_other_by_host_name() =>
+        await LifeTests.DemonstratesAsync(await user.OwnEnsembleTrimmedAsync(), "localhost");
+
     private async Task HoldsALockAsync(string program, ServerKind kind)
     {
         var root = await servers.CreateRootAsync(kind);
