@@ -232,6 +232,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
     /// <remarks>A put can take several requests, so later calls may overtake one that was not awaited.</remarks>
     /// <exception cref="ConnectionLossException">A reply was lost. The put is not repeated.</exception>
     /// <exception cref="NodeExistsException">Other clients created and deleted the znode ten times.</exception>
+    /// <exception cref="NoNodeException">Other clients deleted a parent at least ten times.</exception>
     public ValueTask<Stat> PutAsync(
         string path, ReadOnlyMemory<byte> data, IReadOnlyList<AclEntry>? acl = null,
         CancellationToken cancellationToken = default)

@@ -15,13 +15,18 @@ internal static class MissingParents
         {
             try
             {
+                if (attempt > 1)
+                {
+                    var full = Paths.Join(client.Root, path);
+                    await CreateAsync(client.WithoutRoot, full[..full.LastIndexOf('/')], cancellationToken)
+                        .ConfigureAwait(false);
+                }
+
                 return await create().ConfigureAwait(false);
             }
             catch (NoNodeException) when (attempt < MaxAttempts)
             {
-                // Another client may delete a parent before this one creates the znode.
-                var full = Paths.Join(client.Root, path);
-                await CreateAsync(client.WithoutRoot, full[..full.LastIndexOf('/')], cancellationToken).ConfigureAwait(false);
+                // Another client may delete a parent before this one creates the next parent, or the znode.
             }
         }
     }

@@ -28,9 +28,10 @@ internal static class Put
             {
                 return await create().ConfigureAwait(false);
             }
-            catch (ZooKeeperException e) when (e.Error == ErrorCode.NodeExists && attempt < MaxAttempts)
+            catch (ZooKeeperException e)
+                when (e.Error is ErrorCode.NodeExists or ErrorCode.NoNode && attempt < MaxAttempts)
             {
-                // Another client has created it meanwhile.
+                // Another client has created it meanwhile, or has deleted a parent.
             }
         }
     }

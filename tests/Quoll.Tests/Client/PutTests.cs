@@ -96,6 +96,55 @@ public sealed class PutTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task It_gives_up_on_a_parent_that_stays_missing()
+    {
+        var creates = 0;
+
+        await Assert.ThrowsAsync<NoNodeException>(() => Put.RunAsync<int>(
+            () => throw new NoNodeException("/a", ""),
+            () => throw new NoNodeException("/a", $"{++creates}")).AsTask());
+
+        Assert.Equal(10, creates);
+    }
+
+    [Theory]
+    [InlineData("put")]
+    [InlineData("fenced put")]
+    [InlineData("create")]
+    public async Task A_write_creates_the_parents_again_that_were_deleted_under_it(string kind)
+    {
+        await using var held = await new DistributedLock(_client, "/lock").AcquireAsync();
+        var deletions = 0;
+        foreach (var top in Enumerable.Range(0, 20).Select(number => $"/{number}"))
+        {
+            var write = kind switch
+            {
+                "put" => _client.PutAsync($"{top}/b/c", "x").AsTask(),
+                "fenced put" => held.Fenced.PutAsync($"{top}/b/c", "x").AsTask(),
+                _ => _client.CreateAsync($"{top}/b/c", "x", new CreateOptions { CreatesParents = true }).AsTask(),
+            };
+            for (var limit = deletions + 3; deletions < limit && !write.IsCompleted;)
+                deletions += await TryDeleteEmptyAsync(top) ? 1 : 0;
+
+            await write;
+            Assert.Equal("x", (await _client.GetAsync($"{top}/b/c")).Text);
+        }
+
+        Assert.NotEqual(0, deletions);
+    }
+
+    [Fact]
+    public async Task A_fenced_put_throws_if_the_root_is_missing_and_does_not_create_it()
+    {
+        await using var held = await new DistributedLock(_client.WithRoot("/shop"), "/lock").AcquireAsync();
+        await _client.DeleteRecursiveAsync("/shop");
+
+        await Assert.ThrowsAsync<LockLostException>(() => held.Fenced.PutAsync("/a/b", "x").AsTask());
+
+        Assert.Null(await _client.ExistsAsync("/shop"));
+    }
+
+    [Fact]
     public async Task A_fenced_put_writes_only_while_the_lock_is_held()
     {
         await using var held = await new DistributedLock(_client, "/lock").AcquireAsync();
@@ -108,5 +157,17 @@ public sealed class PutTests : IAsyncLifetime
 
         Assert.Equal("one", (await _client.GetAsync("/a/b/c")).Text);
         Assert.Null(await _client.ExistsAsync("/new"));
+    }
+
+    private async Task<bool> TryDeleteEmptyAsync(string path)
+    {
+        try
+        {
+            return await _client.TryDeleteAsync(path);
+        }
+        catch (NotEmptyException)
+        {
+            return false;
+        }
     }
 }
