@@ -16,7 +16,7 @@ public sealed class PartitionLease : IAsyncDisposable
     private readonly PartitionStay _stay;
     private SessionHold? _lost;
     private SessionHold? _revoked;
-    private volatile bool _isRevoked;
+    private int _isRevoked;
     private int _isGivenBack;
 
     internal PartitionLease(PartitionStay stay, int partition, long fencingToken) =>
@@ -37,7 +37,7 @@ public sealed class PartitionLease : IAsyncDisposable
     /// Fires when another member should get the partition. The program should then end its work and dispose of the lease, which hands the
     /// partition over. This also fires when the partition is lost.
     /// </summary>
-    public CancellationToken Revoked => HoldOf(ref _revoked, () => _isRevoked).Lost;
+    public CancellationToken Revoked => HoldOf(ref _revoked, () => Volatile.Read(ref _isRevoked) != 0).Lost;
 
     /// <summary>
     /// Fires when the partition is lost or may be lost: when the session's lease runs out, which is before a server would let another
@@ -73,7 +73,8 @@ public sealed class PartitionLease : IAsyncDisposable
 
     internal void Revoke()
     {
-        _isRevoked = true;
+        // A full fence: either this method sees the hold, or the first use of Revoked sees the flag.
+        Interlocked.Exchange(ref _isRevoked, 1);
         Volatile.Read(ref _revoked)?.Lose();
     }
 
