@@ -1,6 +1,6 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
-using Quoll.Core.Quorum;
+using Quoll.Server.Config;
 using Quoll.Server.Files;
 using Quoll.Server.Loop;
 using Quoll.Storage;
@@ -15,16 +15,18 @@ internal sealed class Rescue(PeerLoop loop, DataDirectory directory, ILogger log
     private const int Timeout = 60_000;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    /// <param name="ensemble">The server's list, if it is in an ensemble.</param>
-    public void Run(EnsembleConfig? ensemble)
+    // A missing myid is written last: after a crash, that file alone would look like a new voter.
+    public void Run(ServerConfig config)
     {
+        var id = new AskFirstFile(directory.Disk, config);
         try
         {
             directory.CreateAgain();
-            if (ensemble is not { Voters.Count: > 1 })
+            if (config.Quorum.Ensemble is not { Voters.Count: > 1 } ensemble)
             {
                 var path = SaveTree();
                 new NewestLogFile(directory.Disk, directory.Snapshots, directory.Logs).Forget();
+                id.SaveWithMissingId();
                 logger.TreeRescued(directory.Snapshots, path);
                 return;
             }
@@ -32,6 +34,7 @@ internal sealed class Rescue(PeerLoop loop, DataDirectory directory, ILogger log
             // The server has acknowledged changes that its tree does not contain yet. This file tells the next start that the disk was
             // lost.
             new MembersFile(directory.Disk, directory.Snapshots).Save(Encoding.UTF8.GetBytes(ensemble.ToString()));
+            id.SaveWithMissingId();
             logger.MemberRescued(directory.Snapshots);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or OperationCanceledException)
