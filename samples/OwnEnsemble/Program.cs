@@ -16,7 +16,11 @@ builder.Services.AddHealthChecks().AddQuollServer(tags: ["ready"]);
 // Optional: further settings of the client, such as its session timeout.
 builder.Services.AddZooKeeper(builder.Configuration.GetSection("ZooKeeper"));
 
+// Optional: settings from the znodes below /config. They arrive after the start.
+builder.Configuration.AddZooKeeper("/config", options => options.Optional = true);
+
 var app = builder.Build();
+app.MapGet("/currency", () => app.Configuration["Currency"] ?? "EUR");
 app.MapHealthChecks("/ready", new() { Predicate = check => check.Tags.Contains("ready") });
 app.MapPost("/orders/{id:int}/ship", async (int id, ZooKeeperClient client, CancellationToken stop) =>
 {

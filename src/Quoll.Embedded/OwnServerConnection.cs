@@ -13,7 +13,7 @@ internal sealed class OwnServerConnection(EmbeddedServer server, HostOptions hos
 {
     public void PostConfigure(string? name, ZooKeeperSettings options)
     {
-        if (name != Options.DefaultName || options.ConnectionString is not (null or "" or ['/', ..]))
+        if (name != Options.DefaultName || !ZooKeeperSettings.LacksServers(options.ConnectionString))
             return;
 
         // The host creates its services, and so the client, before it starts them. If the client did not wait here, it

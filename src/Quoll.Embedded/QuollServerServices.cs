@@ -42,8 +42,9 @@ public static class QuollServerServices
 
         // Services are disposed in the reverse order of their creation. The server is created before all hosted
         // services and before the settings of each client, so clients can still close their sessions.
-        services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(
-            provider => new ServerStarter(provider.GetRequiredService<EmbeddedServer>())));
+        services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(provider => new ServerStarter(
+            provider.GetRequiredService<EmbeddedServer>(), provider.GetService<IConfiguration>() as IConfigurationRoot,
+            provider.GetRequiredService<IOptionsMonitor<ZooKeeperSettings>>())));
         services.AddSingleton<IPostConfigureOptions<ZooKeeperSettings>>(provider => new OwnServerConnection(
             provider.GetRequiredService<EmbeddedServer>(), provider.GetRequiredService<IOptions<HostOptions>>().Value));
         return services.AddZooKeeper(_ => { });

@@ -1,4 +1,7 @@
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using Quoll.Extensions;
 
 namespace Quoll.Embedded;
 
@@ -6,9 +9,17 @@ namespace Quoll.Embedded;
 /// Starts the server before the other hosted services. It does not stop it: clients close their sessions only when the
 /// host is disposed, so <see cref="EmbeddedServer"/> stops then, too.
 /// </summary>
-internal sealed class ServerStarter(EmbeddedServer server) : IHostedLifecycleService
+internal sealed class ServerStarter(
+    EmbeddedServer server, IConfigurationRoot? configuration, IOptionsMonitor<ZooKeeperSettings> client)
+    : IHostedLifecycleService
 {
-    public Task StartingAsync(CancellationToken cancellationToken) => server.StartAsync().WaitAsync(cancellationToken);
+    public async Task StartingAsync(CancellationToken cancellationToken)
+    {
+        await server.StartAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        var providers = configuration?.Providers.OfType<ZooKeeperConfigurationProvider>() ?? [];
+        foreach (var provider in providers.Where(provider => provider.LacksServers))
+            provider.ConnectLike(client.CurrentValue.ToOptions());
+    }
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

@@ -11,7 +11,9 @@ public static class ZooKeeperConfiguration
     /// <param name="path">The znode. Its own data is not a setting.</param>
     /// <param name="configure">Sets <c>Client.ConnectionString</c> and other options.</param>
     /// <remarks>If the builder is a <see cref="ConfigurationManager"/> whose section <c>ZooKeeper</c> names the same
-    /// servers, a client without a login uses that section's login and TLS settings.</remarks>
+    /// servers, a client without a login uses that section's login and TLS settings. In a program with
+    /// <c>AddQuollServer</c>, an optional provider needs no address: once the embedded server has started, it connects
+    /// as the program's default client does.</remarks>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     public static IConfigurationBuilder AddZooKeeper(
         this IConfigurationBuilder builder, string path, Action<ZooKeeperConfigurationOptions> configure)
@@ -20,9 +22,18 @@ public static class ZooKeeperConfiguration
         ArgumentNullException.ThrowIfNull(configure);
         var options = new ZooKeeperConfigurationOptions();
         configure(options);
-        if (builder is IConfiguration application)
-            ApplicationLogin.CopyTo(options.Client, application.GetSection("ZooKeeper"));
-        options.Client.Validate();
+        var section = (builder as IConfiguration)?.GetSection("ZooKeeper");
+        if (section is not null)
+            ApplicationLogin.CopyTo(options.Client, section);
+        var mayUseOwnServer = MayEmbedServer() && ZooKeeperSettings.LacksServers(section?["ConnectionString"]);
+        options.Client.Validate(needsServers: !mayUseOwnServer);
+        if (!options.Optional && ZooKeeperSettings.LacksServers(options.Client.ToOptions().ConnectionString))
+        {
+            throw new ArgumentException(
+                "Client.ConnectionString names no server. To read from an embedded server, set Optional, because that "
+                + "server starts only after the configuration is loaded.");
+        }
+
         return builder.Add(new Source(path, options));
     }
 
@@ -44,6 +55,9 @@ public static class ZooKeeperConfiguration
             configure?.Invoke(options);
         });
     }
+
+    // The services are not known yet. In a program without that package, a missing address must fail the start.
+    private static bool MayEmbedServer() => Type.GetType("Quoll.Embedded.EmbeddedServer, Quoll.Embedded") is not null;
 
     private sealed class Source(string path, ZooKeeperConfigurationOptions options) : IConfigurationSource
     {

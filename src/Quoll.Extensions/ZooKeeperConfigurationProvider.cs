@@ -10,13 +10,14 @@ namespace Quoll.Extensions;
 /// required znode changes nothing.</summary>
 internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, IDisposable
 {
+    private const string NoServer = "the provider has no address, and no embedded server has started.";
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(30);
     private readonly string _path;
     private readonly ZooKeeperConfigurationOptions _options;
-    private readonly ZooKeeperClientOptions _clientOptions;
     private readonly ILogger _logger;
     private readonly CancellationTokenSource _stop = new();
+    private volatile ZooKeeperClientOptions _clientOptions;
     private Task? _following;
 
     public ZooKeeperConfigurationProvider(string path, ZooKeeperConfigurationOptions options)
@@ -29,12 +30,50 @@ internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, ID
         options.Client.UnknownKeys.ForEach(key => _logger.KeyIgnored(key.Path));
     }
 
+    /// <summary>True until a provider without an address has received one.</summary>
+    public bool LacksServers => ZooKeeperSettings.LacksServers(_clientOptions.ConnectionString);
+
     private TimeProvider Time => _clientOptions.TimeProvider;
 
     // The framework has no asynchronous way to load configuration, neither at the start nor in Reload().
-    public override void Load() => Task.Run(LoadAsync).GetAwaiter().GetResult();
+    public override void Load()
+    {
+        // An embedded server starts only after the configuration is loaded, so waiting for it would be in vain.
+        if (!LacksServers)
+            Task.Run(LoadAsync).GetAwaiter().GetResult();
+        else if (!TryTakeLastGoodCopy(NoServer))
+            _ = WarnIfNoServerStartsAsync();
+    }
+
+    /// <summary>
+    /// Reads the settings in the background, from the servers of the application's client. That client also gives the
+    /// root, the login and TLS, unless the provider has its own.
+    /// </summary>
+    public void ConnectLike(ZooKeeperClientOptions application)
+    {
+        var own = _clientOptions;
+        _clientOptions = own with
+        {
+            ConnectionString = string.IsNullOrEmpty(own.ConnectionString)
+                ? application.ConnectionString
+                : application.ConnectionString.Split('/')[0] + own.ConnectionString,
+            Credentials = own.Credentials.Count > 0 ? own.Credentials : application.Credentials,
+            Tls = own.Tls ?? application.Tls,
+            Connect = own.Connect ?? application.Connect,
+        };
+        var client = new ZooKeeperClient(_clientOptions);
+        _following = FollowAsync(client, NewCache(client));
+    }
 
     public void Dispose() => _stop.Cancel();
+
+    private async Task WarnIfNoServerStartsAsync()
+    {
+        await Task.Delay(_options.LoadTimeout, Time, _stop.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (LacksServers && !_stop.IsCancellationRequested)
+            _logger.ConfigurationNotRead(_path, NoServer);
+    }
 
     // Each load uses a new client. The provider keeps the first one to follow changes, and closes the others.
     private async Task LoadAsync()
@@ -107,6 +146,10 @@ internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, ID
                         _logger.ConfigurationNotRead(_path, why);
                     else if (isNew)
                         NotifyListeners();
+                    if (_options.ReloadOnChange)
+                        continue;
+                    await CloseAsync(client, cache).ConfigureAwait(false);
+                    return;
                 }
             }
             catch (OperationCanceledException) when (_stop.IsCancellationRequested)

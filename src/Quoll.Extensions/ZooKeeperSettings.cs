@@ -59,9 +59,13 @@ public sealed class ZooKeeperSettings
 
     internal List<UnknownKey> UnknownKeys { get; } = [];
 
+    /// <summary>True for a connection string that is empty, or has only a root.</summary>
+    internal static bool LacksServers(string? connectionString) => connectionString is null or "" or ['/', ..];
+
+    /// <param name="needsServers">False if the servers are added later.</param>
     /// <exception cref="ArgumentException">A setting is invalid.</exception>
     /// <exception cref="InvalidOperationException">A misspelt key would turn a protection off.</exception>
-    internal void Validate()
+    internal void Validate(bool needsServers = true)
     {
         var options = ToOptions();
         if (UnknownKeys.Find(key => key.AsksForMissingProtection(this, options)) is { } unknown)
@@ -72,6 +76,8 @@ public sealed class ZooKeeperSettings
                 + $"{string.Join(", ", SettingsSection.Keys)}.");
         }
 
+        if (!needsServers && LacksServers(options.ConnectionString))
+            options = options with { ConnectionString = $"localhost{options.ConnectionString}" };
         options.Validate();
     }
 

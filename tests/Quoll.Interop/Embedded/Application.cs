@@ -1,5 +1,7 @@
+using System.Globalization;
 using System.Net.Sockets;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Quoll.Interop.Ensembles;
 using Quoll.Interop.Samples;
 using Quoll.Interop.Servers;
@@ -31,6 +33,10 @@ internal static class Application
 
     public static ServerPlace Place { get; } = ServerPlace.Loopback with { Program = Program };
 
+    /// <summary>The program <c>samples/OwnEnsemble</c> in place of that application. It runs a leader job.</summary>
+    public static string[] Sample { get; } =
+        ["/bin/sh", "-c", InPlaceOfServe, SampleProgram.Built("OwnEnsemble"), ServerCommand.QuollProgram];
+
     /// <summary>Three applications, with the times that are their defaults.</summary>
     public static EnsemblePlan ThreeWithDefaults { get; } = new(ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll)
     {
@@ -54,6 +60,13 @@ internal static class Application
     {
         /// <summary>The working directory.</summary>
         public string Home => System.IO.Path.GetDirectoryName(server.ConfigFile)!;
+
+        /// <summary>The numbers that the job of the <see cref="Sample"/> has issued here, in all runs.</summary>
+        public int[] Invoices =>
+        [
+            .. Regex.Matches(server.WholeOutput, @"\binvoice (\d+)")
+                .Select(line => int.Parse(line.Groups[1].Value, CultureInfo.InvariantCulture)),
+        ];
 
         public void WriteAppSettings(object settings) =>
             File.WriteAllText($"{server.Home}/appsettings.json", JsonSerializer.Serialize(settings));

@@ -15,7 +15,7 @@ namespace Quoll.Interop.Embedded;
 public sealed class OperatorTests
 {
     [Fact]
-    public async Task Applications_run_on_the_files_of_init_and_the_tools_reach_them()
+    public async Task Applications_run_on_the_files_of_init_and_the_tools_and_settings_reach_them()
     {
         await using var ensemble = new InitEnsemble(Application.Program);
         var (keys, first) = (ensemble.FolderOf("orders"), ensemble.Servers[0]);
@@ -34,6 +34,8 @@ public sealed class OperatorTests
             });
         }
 
+        var sample = ensemble.Servers[2];
+        sample.Place = sample.Place with { Program = Application.Sample };
         await ensemble.StartAsync("orders");
         var path = await first.CallAsync("/ephemeral");
 
@@ -41,11 +43,15 @@ public sealed class OperatorTests
             export QUOLL_SERVER={ensemble.Addresses} QUOLL_CLIENT_CONFIGURATION={ensemble.FolderOf("admin")}/client.cfg
             quoll sync /
             quoll ls /orders
+            quoll put /orders/config/Currency CHF
             quoll status --all
             quoll doctor {first.ConfigFile}
             quoll backup backups --data {first.ConfigFile}
             """);
-        Assert.Contains($"[{path[1..]}]", printed, StringComparison.Ordinal);
+        await Deadline.UntilAsync(
+            Application.Patience, "the setting arrives", async () => await sample.CallAsync("/currency") == "CHF",
+            () => sample.Output);
+        Assert.Contains($"{path[1..]}]", printed, StringComparison.Ordinal);
         Assert.Contains("Serving with a quorum, and can lose one more server.", printed, StringComparison.Ordinal);
         using var handler = new SocketsHttpHandler { SslOptions = ensemble.OptionsOf("admin").Tls!() };
         using var http = new HttpClient(handler);
