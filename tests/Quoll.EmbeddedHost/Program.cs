@@ -1,6 +1,7 @@
 using System.Globalization;
 using Quoll.Client;
 using Quoll.EmbeddedHost;
+using Quoll.Interop.Ensembles.RandomFaults;
 using Quoll.Protocol;
 
 // As in Sweden, so that a number which the server formats in the application's culture is wrong.
@@ -36,7 +37,21 @@ WebApplication Build(string[] arguments)
         app.Lifetime.ApplicationStopping.Register(() => Thread.Sleep(Timeout.Infinite));
     app.MapHealthChecks("/ready");
     MapLoads(app);
+    if (trial["Journal"] is { } journal)
+        AddWorker(app, journal);
     return app;
+}
+
+// An unexpected exception of the worker ends the process, so that the test notices it.
+static void AddWorker(WebApplication app, string journal)
+{
+    var stop = CancellationTokenSource.CreateLinkedTokenSource(app.Lifetime.ApplicationStopping);
+    app.MapGet("/stop-working", () => stop.Cancel());
+    app.Lifetime.ApplicationStarted.Register(() =>
+    {
+        var worker = new Worker(app.Services.GetRequiredService<ZooKeeperClient>(), journal);
+        new Thread(() => worker.RunAsync(stop.Token).GetAwaiter().GetResult()) { IsBackground = true }.Start();
+    });
 }
 
 void MapLoads(WebApplication app)

@@ -18,6 +18,9 @@ internal enum FaultKind
     ResetOfLeaseLink,
     StalledDisk,
     FullDisk,
+    ZeroedLog,
+    GarbledLog,
+    CutLog,
     Handover,
     Reconfig,
     FrozenClient,
@@ -33,6 +36,11 @@ internal sealed record Fault(FaultKind Kind, int Victim, int Partner, int Leader
     public int Learner => Victim == Leader ? Partner : Victim;
 
     public bool MayOverlap => Kind is not (FaultKind.KillOfAll or FaultKind.FrozenClient);
+
+    public bool DamagesLog => Kind is FaultKind.ZeroedLog or FaultKind.GarbledLog or FaultKind.CutLog;
+
+    /// <summary>A server with a damaged log counts as harmed for the whole round, although it may catch up.</summary>
+    public bool HarmsVictim => Kind is not (FaultKind.Handover or FaultKind.Reconfig or FaultKind.FrozenClient);
 
     /// <summary>Whether the fault can cut a server off from the leader, if it lasts for this time.</summary>
     public bool MayCutOff(int server, TimeSpan time) => Kind switch

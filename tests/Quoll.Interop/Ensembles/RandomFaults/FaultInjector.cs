@@ -14,13 +14,20 @@ internal sealed class FaultInjector(EnsembleRun ensemble, Lan lan, FaultyDisk[] 
     /// <summary>That of <see cref="Timeouts.Shipped"/>.</summary>
     public static readonly TimeSpan SyncLimit = TimeSpan.FromSeconds(10);
 
+    /// <inheritdoc cref="SyncLimit"/>
+    public static readonly TimeSpan InitLimit = TimeSpan.FromSeconds(20);
+
     private const string Drop = "drop";
     private const string Reset = "reject with tcp reset";
+    private const string Recovered = " ms) and replayed ";
     private const int JavaAfterSigterm = 143;
 
     private IEnumerable<int> Numbers => Enumerable.Range(1, ensemble.Servers.Count);
 
-    /// <summary>Apache's server has no lease link, takes no part in handovers, and exits on a full disk.</summary>
+    /// <summary>
+    /// Apache's server has no lease link, takes no part in handovers, and exits on a full disk. Only the current
+    /// program promises to lose no write with a damaged log.
+    /// </summary>
     public bool IsPossible(Fault fault, int observer) => fault.Kind switch
     {
         FaultKind.LossOnLeaseLink or FaultKind.ResetOfLeaseLink => IsQuoll(fault.Leader) && IsQuoll(fault.Learner),
@@ -28,10 +35,11 @@ internal sealed class FaultInjector(EnsembleRun ensemble, Lan lan, FaultyDisk[] 
         FaultKind.Handover when fault.Victim == fault.Leader || fault.Victim == observer => false,
         FaultKind.Handover => IsQuoll(fault.Leader) && IsQuoll(fault.Victim) && HasQuorumOfQuoll(observer),
         FaultKind.Reconfig => fault.Victim != observer,
+        _ when fault.DamagesLog => IsCurrent(fault.Victim),
         _ => true,
     };
 
-    public async Task<ActiveFault> BeginAsync(Fault fault)
+    public async Task<ActiveFault> BeginAsync(Fault fault, Random random)
     {
         var (number, victim) = (fault.Victim, ensemble[fault.Victim]);
         var others = Numbers.Where(other => other != number).ToList();
@@ -60,6 +68,7 @@ internal sealed class FaultInjector(EnsembleRun ensemble, Lan lan, FaultyDisk[] 
             FaultKind.Handover => await HandOverAsync(number),
             FaultKind.Reconfig => await MakeObserverAsync(number),
             FaultKind.FrozenClient => new ActiveFault(await FrozenClient.TryAsync(ensemble, victim, note)),
+            _ when fault.DamagesLog => await DamageLogAsync(fault, random),
             _ => throw new UnreachableException(),
         };
     }
@@ -68,6 +77,9 @@ internal sealed class FaultInjector(EnsembleRun ensemble, Lan lan, FaultyDisk[] 
         Assert.True(server.Runs, $"server {ensemble.NumberOf(server)} has exited by itself");
 
     private bool IsQuoll(int number) => ensemble[number].Kind == ServerKind.Quoll;
+
+    private bool IsCurrent(int number) =>
+        IsQuoll(number) && (ensemble[number].Place.Program ?? Application.Program) == Application.Program;
 
     private bool HasQuorumOfQuoll(int observer) =>
         2 * Numbers.Except([observer]).Count(IsQuoll) > ensemble.Servers.Count - 1;
@@ -95,6 +107,34 @@ internal sealed class FaultInjector(EnsembleRun ensemble, Lan lan, FaultyDisk[] 
     {
         server.Suspend();
         return new ActiveFault(hasEffect: true, server.Resume);
+    }
+
+    // The server starts again at once, so that a second fault can meet it before it has caught up. No guarantee covers
+    // its writes of the last second. A later write through each other server therefore proves that all have them.
+    private async Task<ActiveFault> DamageLogAsync(Fault fault, Random random)
+    {
+        var (server, disk) = (ensemble[fault.Victim], disks[fault.Victim - 1]);
+        server.Kill();
+        await Task.WhenAll(ensemble.Running.Select(other => LockLoad.AskAsync(other, Ask.SetData("/", ""))));
+        var damage = LogDamage.Choose(disk.VersionDirectory, random);
+        damage?.Apply(fault.Kind, random);
+        note($"damaged: {damage?.ToString() ?? "nothing, because a snapshot has all records"}");
+        var before = Count(Recovered);
+        server.Begin();
+        await server.UntilAsync("it has read its log, or has exited", () => !server.Runs || Count(Recovered) > before);
+        if (!server.Runs)
+        {
+            await server.EndAsync();
+            var isRefusal = fault.Kind != FaultKind.CutLog && damage is not null && Count($"{damage.Log}: offset") > 0;
+            Assert.True(isRefusal, $"server {fault.Victim} has exited by itself after {fault}");
+            note("the server refuses its corrupt log, so its data is removed");
+            disk.RemoveData();
+            server.Begin();
+        }
+
+        return new ActiveFault(hasEffect: damage is not null);
+
+        int Count(string text) => server.WholeOutput.AsSpan().Count(text);
     }
 
     private ActiveFault Unplug(int number)

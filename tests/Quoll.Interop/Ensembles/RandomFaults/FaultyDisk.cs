@@ -13,6 +13,9 @@ internal sealed class FaultyDisk(string library) : IDisposable
     public Dictionary<string, string> Environment =>
         new() { ["LD_PRELOAD"] = library, ["QUOLL_DISK_FAULT"] = Switch, ["QUOLL_DISK_HANGS"] = Hangs };
 
+    /// <summary>The directory of the snapshots and logs of a Quoll server.</summary>
+    public string VersionDirectory => Path.Combine(_mount!.Path, "version-2");
+
     private string Switch => _files.File("fault");
 
     private string Hangs => _files.File("hangs");
@@ -45,6 +48,18 @@ internal sealed class FaultyDisk(string library) : IDisposable
         {
             mount.Fill();
             return Task.FromResult(Complaints() > before);
+        }
+    }
+
+    /// <summary>Does what docs/operate/recovery.md tells an operator to do with a corrupt log.</summary>
+    public void RemoveData()
+    {
+        foreach (var entry in new DirectoryInfo(VersionDirectory).GetFileSystemInfos())
+        {
+            if (entry is DirectoryInfo folder)
+                folder.Delete(recursive: true);
+            else if (entry.Name != "quoll.members")
+                entry.Delete();
         }
     }
 

@@ -11,7 +11,7 @@ internal static class FrozenClient
     private const int PersistentWatch = 0;
 
     // Expiry is rounded up to a tick (2 s), and waits for the learners' reports (1 s) and for an old lease (1.8 s).
-    private static readonly TimeSpan ExpiresWithin = SessionLedger.Timeout + TimeSpan.FromSeconds(4.8);
+    public static readonly TimeSpan ExpiresWithin = SessionLedger.Timeout + TimeSpan.FromSeconds(4.8);
 
     // A pause may restart the timeouts. Servers that all confirm a write within half a lease have made none.
     private static readonly TimeSpan LongestStep = TimeSpan.FromSeconds(0.9);

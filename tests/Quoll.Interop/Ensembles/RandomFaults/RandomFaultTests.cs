@@ -19,7 +19,12 @@ public sealed class RandomFaultTests : IDisposable
     private static readonly int Seed = Number("SEED", 1);
     private static readonly string Logs = Variable("LOGS") ?? Path.Combine(SourceRoot.Directory, "artifacts", "faults");
 
+    private static readonly FaultKind[] Kinds = Variable("KINDS") is { } names
+        ? Array.ConvertAll(names.Split(','), Enum.Parse<FaultKind>)
+        : Enum.GetValues<FaultKind>();
+
     private readonly TempDirectory _files = new();
+    private readonly Workers _workers = new();
     private readonly FaultyDisk[] _disks;
 
     public RandomFaultTests() => _disks = [.. Enumerable.Range(0, Voters + 1).Select(_ => new FaultyDisk(Library))];
@@ -29,6 +34,7 @@ public sealed class RandomFaultTests : IDisposable
     public void Dispose()
     {
         Array.ForEach(_disks, disk => disk.Dispose());
+        _workers.Dispose();
         _files.Dispose();
     }
 
@@ -47,7 +53,7 @@ public sealed class RandomFaultTests : IDisposable
         {
             await ensemble.ExplainAsync(async () =>
             {
-                var summary = await new FaultRounds(ensemble, lan, _disks, journal)
+                var summary = await new FaultRounds(ensemble, lan, _disks, _workers, Kinds, journal)
                     .RunAsync(Seed, Number("ROUNDS", 2), TimeSpan.FromSeconds(Number("SECONDS", 0)));
                 await journal.WriteLineAsync($"seed {Seed}: {summary}");
                 output.WriteLine(summary);
@@ -67,7 +73,7 @@ public sealed class RandomFaultTests : IDisposable
         Settings = FaultInjector.Settings,
         NamesClientPorts = true,
         Places = number => lan.PlaceOf(number) with { Program = ProgramAt(number) },
-        Environment = number => _disks[number - 1].Environment,
+        Environment = number => _disks[number - 1].Environment.Concat(_workers.EnvironmentOf(number)).ToDictionary(),
 
         // docs/reference/ensembles.md requires this setting of Apache's servers.
         OwnSettings = number =>
