@@ -124,8 +124,9 @@ internal static class MachineChecks
             var addresses = await HostAddresses.OfAsync(address.Host, end.Token);
             if (isOwn)
                 return null;
-            using var connection = new TcpClient();
-            await connection.ConnectAsync(addresses, address.ElectionPort, end.Token);
+            var (stream, _) = await AddressRace.OpenAsync(
+                addresses, address.ElectionPort, AddressRace.Delay, end.Token);
+            await stream.DisposeAsync();
             return null;
         }
         catch (SocketException e) when (e.SocketErrorCode is SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData)

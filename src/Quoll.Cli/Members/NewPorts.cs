@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Quoll.Core.Quorum;
+using Quoll.Protocol;
 
 namespace Quoll.Cli.Members;
 
@@ -46,12 +47,13 @@ internal static class NewPorts
 
     private static async Task<bool> AcceptsAsync(string host, int port, CancellationToken stop)
     {
-        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
         timeout.CancelAfter(Timeout);
         try
         {
-            await socket.ConnectAsync(host, port, timeout.Token);
+            var addresses = await HostAddresses.OfAsync(host, timeout.Token);
+            var (stream, _) = await AddressRace.OpenAsync(addresses, port, AddressRace.Delay, timeout.Token);
+            await stream.DisposeAsync();
             return true;
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException && !stop.IsCancellationRequested)

@@ -63,16 +63,17 @@ internal sealed class FeedClient(Invocation invocation, string query, Action<Fee
     // Returns null at the end of the feed.
     private async Task<Fault?> TryReadAsync(string server)
     {
-        var asked = await AskedServer.AskAsync(server, invocation.Tls, invocation.Stop);
+        await using var survey = new ShellSurvey(invocation);
+        var dialer = survey.Questions.Dialer;
+        var asked = await AskedServer.AskAsync(server, invocation.Tls, invocation.Stop, dialer);
         if (!asked.Serves)
             return new("silent", asked.Answers ? asked.Mode : asked.Why);
         if (!asked.IsQuoll)
             return new("apache", "it runs Apache's server, which has no change feed. Try addWatch.");
-        await using var survey = new ShellSurvey(invocation);
         var pass = await survey.Questions.PassFor(server);
         if (survey.Failures.TryGetValue(server, out var failure))
             return new("silent", failure);
-        await using var lines = ReadAsync(server, $"changes?after={After}&{query}&{pass}").GetAsyncEnumerator();
+        await using var lines = ReadAsync(dialer, server, $"changes?after={After}&{query}&{pass}").GetAsyncEnumerator();
         while (true)
         {
             if ((await TryMoveAsync(lines) ?? lines.Current.Error) is { } fault)
@@ -101,12 +102,11 @@ internal sealed class FeedClient(Invocation invocation, string query, Action<Fee
         }
     }
 
-    private async IAsyncEnumerable<FeedLine> ReadAsync(string server, string question)
+    private async IAsyncEnumerable<FeedLine> ReadAsync(OrderedDialer dialer, string server, string question)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(invocation.Stop);
         end.CancelAfter(FirstTimeout);
-        using var connection = new TcpClient();
-        await using var stream = await FourLetterWord.OpenAsync(connection, server, invocation.Tls, end.Token);
+        await using var stream = await FourLetterWord.OpenAsync(dialer, server, invocation.Tls, end.Token);
         await stream.WriteAsync(Encoding.ASCII.GetBytes($"{ViewQuestion.Word} {question}\n"), end.Token);
         using var reader = new StreamReader(stream, bufferSize: 1 << 16);
         while (await reader.ReadLineAsync(end.Token) is { } line)

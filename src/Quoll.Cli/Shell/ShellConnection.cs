@@ -42,7 +42,7 @@ internal sealed partial record ShellConnection(string Server, string Address, IR
         var (lines, why) = await questions.ViewAsync(server, $"cons?{query}", PeerJson.Default.ConnectionLines, stop);
         if (lines is not null)
             return Others([.. lines.Lines.SelectMany(line => Parse(name, line))], lines.Total);
-        var (answer, silence) = await FourLetterWord.AskAsync(name, "cons", invocation.Tls, stop);
+        var (answer, silence) = await FourLetterWord.AskAsync(name, "cons", invocation.Tls, stop, questions.Dialer);
         if (string.IsNullOrEmpty(answer))
             return new([], 0, $"{name} does not answer: {(answer is null ? silence : why)}");
         if (answer.Contains("is not in the whitelist", StringComparison.Ordinal))

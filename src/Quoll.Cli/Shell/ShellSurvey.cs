@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.Sockets;
 using System.Security.Cryptography;
 using Quoll.Cli.Members;
 using Quoll.Client;
@@ -22,13 +21,19 @@ internal sealed class ShellSurvey : IAsyncDisposable
 
     public ShellSurvey(Invocation invocation)
     {
+        var dialer = new OrderedDialer();
         _options = invocation.Shell.Settings.Client(invocation.Parsed) with
         {
             RequestTimeout = Timeout,
-            Connect = ConnectInOrderAsync,
+            Connect = dialer.ConnectAsync,
         };
         _stop = invocation.Stop;
-        Questions = new ServerQuestions(_options.Tls) { PassFor = PassForAsync, InSession = AskMemberAsync };
+        Questions = new ServerQuestions(_options.Tls)
+        {
+            Dialer = dialer,
+            PassFor = PassForAsync,
+            InSession = AskMemberAsync,
+        };
     }
 
     public ServerQuestions Questions { get; }
@@ -65,23 +70,6 @@ internal sealed class ShellSurvey : IAsyncDisposable
 
     public async ValueTask DisposeAsync() =>
         await Task.WhenAll(_clients.Values.Select(client => client.Value.DisposeAsync().AsTask()));
-
-    // A pass is valid only from its session's address. If a name has several addresses, the session must therefore try
-    // them in the same order as a four-letter word does, and not at random.
-    private static async ValueTask<Stream> ConnectInOrderAsync(string host, int port, CancellationToken stop)
-    {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
-        {
-            await socket.ConnectAsync(host, port, stop);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-    }
 
     // The highest byte of a session's id is the lowest of its server's.
     private Task<MemberReport?> AskMemberAsync(string server) => TryAsync(server, async client =>

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
@@ -91,26 +90,9 @@ internal sealed class Connection
         // A name may resolve to several servers. Not all clients of a program should choose the same one.
         var addresses = await HostAddresses.OfAsync(host, cancellation).ConfigureAwait(false);
         Random.Shared.Shuffle(addresses);
-        for (var i = 0; ; i++)
-        {
-            if (i == addresses.Length)
-                throw new SocketException((int)SocketError.HostNotFound);
-            var socket = new Socket(addresses[i].AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            try
-            {
-                await socket.ConnectAsync(new IPEndPoint(addresses[i], port), cancellation).ConfigureAwait(false);
-                return new NetworkStream(socket, ownsSocket: true);
-            }
-            catch (SocketException) when (i < addresses.Length - 1)
-            {
-                socket.Dispose();
-            }
-            catch
-            {
-                socket.Dispose();
-                throw;
-            }
-        }
+        var (stream, _) = await AddressRace.OpenAsync(addresses, port, AddressRace.Delay, cancellation)
+            .ConfigureAwait(false);
+        return stream;
     }
 
     /// <summary>True if a broken connection can cause this exception. Any other exception is a bug, and is not caught.</summary>

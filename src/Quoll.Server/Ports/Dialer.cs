@@ -11,7 +11,7 @@ internal sealed class Dialer(TimeSpan timeout, bool keepAlive, Func<Socket, Sock
     /// <summary>The time after which names are tried although the preferred address may still answer.</summary>
     private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(100);
 
-    public NameMemory Names { get; } = new(host => HostAddresses.OfAsync(host, CancellationToken.None));
+    public NameMemory Names { get; init; } = new(host => HostAddresses.OfAsync(host, CancellationToken.None));
 
     /// <summary>The connection, or why there is none.</summary>
     public async Task<(ConnectionContext? Connection, string Why)> ConnectAsync(
@@ -67,31 +67,44 @@ internal sealed class Dialer(TimeSpan timeout, bool keepAlive, Func<Socket, Sock
         string host, int port, IReadOnlyList<IPAddress> taken, CancellationToken waitTimeout)
     {
         var found = await Names.FindAsync(host, waitTimeout);
-        var why = found is [var stale, ..]
-            ? $"the name {host} resolves to {stale}, which is now the address of another member"
-            : $"the name {host} can't be resolved";
-        foreach (var address in found.Except(taken))
+        IPAddress[] usable = [.. found.Except(taken)];
+        if (usable.Length == 0)
         {
-            SocketConnection? connection = null;
-            try
-            {
-                waitTimeout.ThrowIfCancellationRequested();
-                connection = wrap(new Socket(SocketType.Stream, ProtocolType.Tcp));
-                if (keepAlive)
-                    connection.KeepAlive();
-                await connection.ConnectAsync(new IPEndPoint(address, port), waitTimeout);
-                return (connection, "");
-            }
-            catch (Exception e)
-                when (e is SocketException or IOException or NotSupportedException or OperationCanceledException)
-            {
-                await (connection?.DisposeAsync() ?? default);
-                why = e is OperationCanceledException
-                    ? $"{host}:{port} did not answer in time"
-                    : $"{host}:{port}: {e.Message}";
-            }
+            return (null, found is [var stale, ..]
+                ? $"the name {host} resolves to {stale}, which is now the address of another member"
+                : $"the name {host} can't be resolved");
         }
 
-        return (null, why);
+        try
+        {
+            var (connection, _) = await AddressRace.RunAsync(
+                usable, AddressRace.Delay, (address, lost) => OpenAsync(address, port, lost), waitTimeout);
+            return (connection, "");
+        }
+        catch (OperationCanceledException)
+        {
+            return (null, $"{host}:{port} did not answer in time");
+        }
+        catch (Exception e) when (AddressRace.IsFailure(e))
+        {
+            return (null, $"{host}:{port}: {e.Message}");
+        }
+    }
+
+    private async Task<SocketConnection> OpenAsync(IPAddress address, int port, CancellationToken stop)
+    {
+        var connection = wrap(new Socket(SocketType.Stream, ProtocolType.Tcp));
+        try
+        {
+            if (keepAlive)
+                connection.KeepAlive();
+            await connection.ConnectAsync(new IPEndPoint(address, port), stop);
+            return connection;
+        }
+        catch
+        {
+            await connection.DisposeAsync();
+            throw;
+        }
     }
 }

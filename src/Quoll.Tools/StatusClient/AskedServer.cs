@@ -58,9 +58,10 @@ internal sealed record AskedServer(
     public string Why { get; init; } = "";
 
     /// <inheritdoc cref="FourLetterWord.AskAsync"/>
-    public static async Task<AskedServer> AskAsync(string server, Func<SslClientAuthenticationOptions>? tls, CancellationToken stop)
+    public static async Task<AskedServer> AskAsync(
+        string server, Func<SslClientAuthenticationOptions>? tls, CancellationToken stop, OrderedDialer? dialer = null)
     {
-        var (text, why) = await FourLetterWord.AskAsync(server, "srvr", tls, stop);
+        var (text, why) = await FourLetterWord.AskAsync(server, "srvr", tls, stop, dialer);
         return text is not null ? Parse(server, text) : Unreachable(server, why);
     }
 

@@ -21,15 +21,16 @@ internal static class FourLetterWord
     /// <param name="word">The four-letter word.</param>
     /// <param name="tls">The options for TLS; null to connect without it.</param>
     /// <param name="stop">Cancels the request.</param>
+    /// <param name="dialer">The dialer of a survey; null for a single request.</param>
     public static async Task<(string? Answer, string Why)> AskAsync(
-        string server, string word, Func<SslClientAuthenticationOptions>? tls, CancellationToken stop)
+        string server, string word, Func<SslClientAuthenticationOptions>? tls, CancellationToken stop,
+        OrderedDialer? dialer = null)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
         end.CancelAfter(Timeout);
         try
         {
-            using var connection = new TcpClient();
-            await using var stream = await OpenAsync(connection, server, tls, end.Token);
+            await using var stream = await OpenAsync(dialer ?? new OrderedDialer(), server, tls, end.Token);
             await stream.WriteAsync(Encoding.ASCII.GetBytes(word), end.Token);
             var (answer, buffer) = (new MemoryStream(), new byte[4096]);
             while (answer.Length < Max && await stream.ReadAsync(buffer, end.Token) is > 0 and var count)
@@ -82,18 +83,26 @@ internal static class FourLetterWord
 
     /// <summary>Connects to a server, given as host:port.</summary>
     public static async Task<Stream> OpenAsync(
-        TcpClient connection, string server, Func<SslClientAuthenticationOptions>? tls, CancellationToken stop)
+        OrderedDialer dialer, string server, Func<SslClientAuthenticationOptions>? tls, CancellationToken stop)
     {
         var colon = server.LastIndexOf(':');
         var host = server[..colon].Trim('[', ']');
-        await connection.ConnectAsync(host, int.Parse(server[(colon + 1)..], CultureInfo.InvariantCulture), stop);
-        var plain = connection.GetStream();
+        var port = int.Parse(server[(colon + 1)..], CultureInfo.InvariantCulture);
+        var plain = await dialer.ConnectAsync(host, port, stop);
         if (tls is null)
             return plain;
-        var options = tls();
-        options.TargetHost = host;
         var stream = new SslStream(plain);
-        await stream.AuthenticateAsClientAsync(options, stop);
-        return stream;
+        try
+        {
+            var options = tls();
+            options.TargetHost = host;
+            await stream.AuthenticateAsClientAsync(options, stop);
+            return stream;
+        }
+        catch
+        {
+            await stream.DisposeAsync();
+            throw;
+        }
     }
 }

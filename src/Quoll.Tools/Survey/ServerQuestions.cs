@@ -25,6 +25,9 @@ internal sealed class ServerQuestions(Func<SslClientAuthenticationOptions>? tls)
 
     public bool UsesTls => tls is not null;
 
+    /// <summary>A session that proves the caller's identities must connect through this, like the words.</summary>
+    public OrderedDialer Dialer { get; init; } = new();
+
     /// <summary>Returns the parameters that prove the caller's identities to a server; empty for none.</summary>
     public Func<string, Task<string>> PassFor { get; init; } = _ => Task.FromResult("");
 
@@ -33,7 +36,7 @@ internal sealed class ServerQuestions(Func<SslClientAuthenticationOptions>? tls)
 
     public async Task<SurveyedServer> AskAsync(string address, CancellationToken stop)
     {
-        var asked = await AskedServer.AskAsync(address, tls, stop);
+        var asked = await AskedServer.AskAsync(address, tls, stop, Dialer);
         var answer = ServerAnswer.Of(asked);
         var (report, why) = await ViewAsync(asked, "self?", SurveyJson.Default.OwnReport, stop);
         if (report is not null)
@@ -46,7 +49,7 @@ internal sealed class ServerQuestions(Func<SslClientAuthenticationOptions>? tls)
 
         var (member, _) = await ViewAsync(asked, "member?", SurveyJson.Default.MemberReport, stop);
         var server = new SurveyedServer(answer) { Asked = asked }.With(member);
-        var (text, _) = asked.Serves ? await FourLetterWord.AskAsync(address, "mntr", tls, stop) : default;
+        var (text, _) = asked.Serves ? await FourLetterWord.AskAsync(address, "mntr", tls, stop, Dialer) : default;
         if (MonitorNumbers.Parse(text) is not { } numbers)
             return server with { Refusal = why };
         numbers = _recent.Of(address, numbers, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
@@ -85,7 +88,7 @@ internal sealed class ServerQuestions(Func<SslClientAuthenticationOptions>? tls)
             return (null, LacksView);
         var pass = server.Serves ? await PassFor(server.Server) : "";
         var line = $"{ViewQuestion.Word} {question}&{pass}\n";
-        var (text, why) = await FourLetterWord.AskAsync(server.Server, line, tls, stop);
+        var (text, why) = await FourLetterWord.AskAsync(server.Server, line, tls, stop, Dialer);
         if (text is "" || why == FourLetterWord.Reset)
         {
             _lackView[server.Server] = (version, now + TimeSpan.MillisecondsPerMinute);

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Quoll.Server.Ports;
+using Quoll.Tests.Protocol;
 using Quoll.Tests.Server.Clients;
 
 namespace Quoll.Tests.Server;
@@ -20,6 +21,26 @@ public sealed class DialerTests
 
         Assert.Null(connection);
         Assert.Contains("refused", why, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_silent_address_of_a_member_does_not_hide_the_next_that_no_other_member_has(bool polls)
+    {
+        using var host = new LoopHost();
+        using var name = new LoopbackName("silent open open");
+        var dialer = host.NewDialer(polls, new NameMemory(_ => Task.FromResult(name.Addresses)));
+
+        var (connection, why) = await dialer.ConnectAsync(
+            [("zk2", name.Port)], DialHints.None with { Taken = [name.Addresses[1]] });
+
+        await using (connection)
+        {
+            Assert.Equal("", why);
+            Assert.Equal(name.Addresses[2], ((IPEndPoint)connection!.RemoteEndPoint!).Address.MapToIPv4());
+            Assert.False(name.HasCaller(1));
+        }
     }
 
     // A server that stops resets the connections in its backlog. The moment of the reset differs in each round.

@@ -90,8 +90,14 @@ internal sealed class LoopHost : IFileEvents, IDisposable
     }
 
     /// <summary>Returns a dialer whose connections a poller serves, if wanted and the system has epoll.</summary>
-    public Dialer NewDialer(bool polls) => new(TimeSpan.FromMinutes(1), keepAlive: false, socket =>
-        polls && Libc.HasEpoll ? (_pollers ??= new Pollers(Loop, 1, hasPeers: true)).ForPeer(socket) : new(socket));
+    public Dialer NewDialer(bool polls, NameMemory? names = null)
+    {
+        names ??= new NameMemory(_ => Task.FromResult<IPAddress[]>([]));
+        return new(TimeSpan.FromMinutes(1), keepAlive: false, Wrap) { Names = names };
+
+        SocketConnection Wrap(Socket socket) =>
+            polls && Libc.HasEpoll ? (_pollers ??= new Pollers(Loop, 1, hasPeers: true)).ForPeer(socket) : new(socket);
+    }
 
     /// <summary>Returns both ends of a connection between two servers.</summary>
     public async Task<(ConnectionContext Here, Socket There)> DialAsync(bool polls)
