@@ -64,6 +64,29 @@ internal sealed class MemoryAccount(MemoryLimits limits)
     public long SheddingLimit =>
         Math.Max(ShareOfConnections + (Limits.Usable / 8), LimitOf(MemoryPart.Connections) + ForOperators);
 
+    /// <summary>The part of the connections' use that is not for <see cref="PlainConnections"/>.</summary>
+    public long TlsBytes => Math.Max(UseOf(MemoryPart.Connections) - (PlainConnections * OfConnection), 0);
+
+    /// <summary>How many more plain connections fit. Their limit rises with each one, while they fit idle.</summary>
+    public long RoomForPlain
+    {
+        get
+        {
+            var (share, tls) = (ShareOfConnections, TlsBytes);
+            var whileIdle = tls + OfConnection > share ? 0 : (FreeForIdle - tls - OfConnection + OfIdle) / OfIdle;
+            return Math.Max(Math.Max((share - tls) / OfConnection, whileIdle) - PlainConnections, 0);
+        }
+    }
+
+    private long FreeForIdle
+    {
+        get
+        {
+            var tree = Math.Min(UseOf(MemoryPart.Tree), Limits.Usable / 2);
+            return Limits.Process - tree - (tree / 2) - ClaimedBeside(MemoryPart.Connections);
+        }
+    }
+
     private long ShareOfConnections => WithOutside(RoomFor(MemoryPart.Connections));
 
     /// <summary>The heap that the lasting parts leave for traffic.</summary>
@@ -148,9 +171,7 @@ internal sealed class MemoryAccount(MemoryLimits limits)
     // Most sessions only send pings. So plain connections may exceed the share for as long as they fit while idle.
     private long WithIdle(long share)
     {
-        var tree = Math.Min(UseOf(MemoryPart.Tree), Limits.Usable / 2);
-        var free = Limits.Process - tree - (tree / 2) - ClaimedBeside(MemoryPart.Connections);
-        var limit = Math.Min(share, free - (PlainConnections * OfIdle)) + (PlainConnections * OfConnection);
+        var limit = Math.Min(share, FreeForIdle - (PlainConnections * OfIdle)) + (PlainConnections * OfConnection);
         return Math.Max(share, limit);
     }
 }

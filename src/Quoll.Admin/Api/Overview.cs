@@ -95,7 +95,8 @@ internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
         long[] learners = status.Leader is { } leader ? [.. leader.Followers, .. leader.Observers] : [];
         return new OwnReport(
             server.With(numbers), ensemble?.ToString(), learners, numbers.All, ofTree, Secret, broken, Revoked,
-            [.. SetupAdvice.OfKeys(config)]);
+            [.. SetupAdvice.OfKeys(config)],
+            RoomReport.Of(subject.Loop.Memory, status.Connections, config.Limits.Connections));
     }
 
     private static BrokenLink[] BrokenLinksOf(Introspection about) =>

@@ -37,6 +37,8 @@ internal static class ServerChecks
             .. AdviceOnSetup(state.Servers, config),
             .. survey.Failures.Values.Select(failure => Finding.Warn(failure, "Pass valid credentials with --auth.")),
         ];
+        if (survey.Ensemble is { } ensemble && RoomShortage.Worst(ensemble, state.Servers) is { } shortage)
+            findings.Add(shortage.Finding);
         var serving = state.Servers.Select(server => server.Answer)
             .Where(server => server is { Serves: true, IsAsked: true }).ToList();
         string[] names = [.. serving.Select(server => server.Name)];

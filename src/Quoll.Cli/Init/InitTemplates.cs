@@ -9,7 +9,7 @@ internal static class InitTemplates
     public const int ConsolePort = 8080;
     public const string Refusal = "inheritAcls.refuseOpening=true";
 
-    public static string ZooCfg(string[] hosts, bool refusesOpening) => $"""
+    public static string ZooCfg(string[] hosts, bool refusesOpening, string? maxCnxnsLine) => $"""
         # An empty data directory means a lost disk, not a new server.
         dataDir=/var/lib/quoll
         db.autocreate=false
@@ -52,8 +52,7 @@ internal static class InitTemplates
         # How quoll doctor and quoll backup connect to this server.
         clientConfigurationFile=/etc/quoll/client.cfg
 
-        # Connections to one server: in total, and from one IP address.
-        maxCnxns=2000
+        {TotalLimit(maxCnxnsLine)}
         maxClientCnxns=60
 
         # Metrics for Prometheus, without TLS or authentication.
@@ -77,6 +76,10 @@ internal static class InitTemplates
         using var script = new StreamReader(typeof(InitTemplates).Assembly.GetManifestResourceStream("install.sh")!);
         return script.ReadToEnd();
     }
+
+    private static string TotalLimit(string? maxCnxnsLine) => maxCnxnsLine is null
+        ? "# Connections to one server from one IP address. The server's memory limits their total."
+        : $"# Connections to one server: in total, and from one IP address.\n{maxCnxnsLine}";
 
     private static string MemberLine(string host, int index) =>
         $"server.{index + 1}={InitNames.Bracketed(host)}:2888:3888";

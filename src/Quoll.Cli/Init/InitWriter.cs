@@ -77,7 +77,8 @@ internal sealed class InitWriter(InitFolder folder, Action<string> note)
     {
         var home = $"servers/{InitNames.FolderOf(hosts[id - 1])}";
         CreateHome(home, "server.pem");
-        Add($"{home}/zoo.cfg", InitTemplates.ZooCfg(hosts, folder.Has($"{home}/zoo.cfg") || AllRefuseOpening(hosts)));
+        var refusesOpening = folder.Has($"{home}/zoo.cfg") || AllRefuseOpening(hosts);
+        Add($"{home}/zoo.cfg", InitTemplates.ZooCfg(hosts, refusesOpening, MaxCnxnsLine(hosts)));
         Add($"{home}/myid", $"{id}\n");
         Add($"{home}/{SecretFile}", secret);
         Add($"{home}/install.sh", InitTemplates.InstallScript());
@@ -85,8 +86,17 @@ internal sealed class InitWriter(InitFolder folder, Action<string> note)
     }
 
     // The leader's setting counts, so a server that is added must not be stricter than the others.
-    private bool AllRefuseOpening(string[] hosts) => hosts.Select(host => $"servers/{InitNames.FolderOf(host)}/zoo.cfg")
-        .Where(folder.Has).All(file => folder.Read(file).Contains(InitTemplates.Refusal, StringComparison.Ordinal));
+    private bool AllRefuseOpening(string[] hosts) =>
+        ConfigsOf(hosts).All(text => text.Contains(InitTemplates.Refusal, StringComparison.Ordinal));
+
+    // A new folder has no such limit. If the servers have one, a server that is added gets it, too.
+    private string? MaxCnxnsLine(string[] hosts) => ConfigsOf(hosts)
+        .Select(text => text.Split('\n', StringSplitOptions.TrimEntries)
+            .LastOrDefault(line => line.StartsWith("maxCnxns=", StringComparison.Ordinal)))
+        .FirstOrDefault(line => line is not null);
+
+    private IEnumerable<string> ConfigsOf(string[] hosts) =>
+        hosts.Select(host => $"servers/{InitNames.FolderOf(host)}/zoo.cfg").Where(folder.Has).Select(folder.Read);
 
     private void WriteClient(string name, CertificateFiles certificates)
     {

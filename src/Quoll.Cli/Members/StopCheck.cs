@@ -21,6 +21,9 @@ internal sealed record StopCheck(bool CanStop, IReadOnlyList<long> InSync, IRead
         var lags = await requests.States.LagsAsync(
             OthersOf(id, config).Where(members.ContainsKey).Select(voter => members[voter].Asked.Server));
         var check = Of(id, config, members, lags);
+        string[] warnings = check.CanStop && RoomShortage.Of(id, config, members)?.Finding is { } shortage
+            ? [$"{shortage.What} {shortage.Advice}"]
+            : [];
         invocation.Show(
             () => string.Join('\n', check.Problems.Prepend(check.Verdict(id))),
             () => new JsonObject
@@ -28,7 +31,12 @@ internal sealed record StopCheck(bool CanStop, IReadOnlyList<long> InSync, IRead
                 ["id"] = id,
                 ["canStop"] = check.CanStop,
                 ["problems"] = JsonAnswer.Array(check.Problems),
+                ["warnings"] = JsonAnswer.Array(warnings),
             });
+
+        // A warning keeps the exit code: a script that waits for 0 would otherwise wait for ever.
+        foreach (var warning in warnings)
+            invocation.Console.Note($"Warning: {warning}");
         if (!check.CanStop)
             invocation.ExitCode = ExitCode.Refused;
     }

@@ -15,10 +15,11 @@ namespace Quoll.Tools.Survey;
 /// <param name="BrokenLinks">Only the leader knows any. Null from an older version.</param>
 /// <param name="Revoked">Null from an older version.</param>
 /// <param name="Advice">Settings that the operator should add. Null from an older version.</param>
+/// <param name="Room">Null from an older version.</param>
 internal sealed record OwnReport(
     ServerAnswer Server, string? Members, IReadOnlyList<long> Learners, IReadOnlyDictionary<string, double> Numbers,
     IReadOnlyList<Finding> OfTree, SecretReport? Secret = null, IReadOnlyList<BrokenLink>? BrokenLinks = null,
-    RevokedReport? Revoked = null, IReadOnlyList<Finding>? Advice = null);
+    RevokedReport? Revoked = null, IReadOnlyList<Finding>? Advice = null, RoomReport? Room = null);
 
 /// <summary>A member's answer to <c>view member</c>, for all who may read the ensemble configuration.</summary>
 /// <param name="Id">Null if it is unknown.</param>
@@ -48,6 +49,9 @@ internal sealed record SurveyedServer(ServerAnswer Answer)
     /// <summary>Null if the server has not reported it.</summary>
     public RevokedReport? Revoked { get; init; }
 
+    /// <summary>Null if the server has not reported it.</summary>
+    public RoomReport? Room { get; init; }
+
     /// <summary>The links between its followers that it has reported as broken.</summary>
     public IReadOnlyList<BrokenLink> BrokenLinks { get; init; } = [];
 
@@ -65,6 +69,7 @@ internal sealed record SurveyedServer(ServerAnswer Answer)
     public static SurveyedServer Of(OwnReport report) => new(report.Server)
     {
         Report = report,
+        Room = report.Room,
         BrokenLinks = report.BrokenLinks ?? [],
         Secret = report.Secret,
         Revoked = report.Revoked,

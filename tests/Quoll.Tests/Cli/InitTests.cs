@@ -34,6 +34,38 @@ public sealed class InitTests : IDisposable
     }
 
     [Fact]
+    public void A_new_folder_leaves_the_total_of_connections_to_the_memory_also_for_an_added_server()
+    {
+        Run(0, First);
+        AddFourthServer();
+
+        Assert.Equal(4, Files("zoo.cfg").Count());
+        Assert.All(Files("zoo.cfg"), file =>
+            Assert.DoesNotContain("maxCnxns", File.ReadAllText(file), StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("maxCnxns=2000")]
+    [InlineData("maxCnxns=5000")]
+    public void A_folder_with_maxCnxns_keeps_it_also_for_an_added_server(string line)
+    {
+        Run(0, First);
+        foreach (var file in Files("zoo.cfg"))
+        {
+            File.WriteAllText(file, File.ReadAllText(file).Replace(
+                "# Connections to one server from one IP address. The server's memory limits their total.",
+                $"# Connections to one server: in total, and from one IP address.\n{line}", StringComparison.Ordinal));
+        }
+
+        var before = Contents();
+
+        Assert.DoesNotContain("Kept", Run(0, First) + Run(0, "--renew"), StringComparison.Ordinal);
+        AddFourthServer();
+        Assert.DoesNotContain("zoo.cfg", ChangedSince(before));
+        Assert.Contains(line, File.ReadLines(At("servers/zk4/zoo.cfg")));
+    }
+
+    [Fact]
     public void Only_the_owner_can_read_the_files()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no modes");
@@ -397,6 +429,13 @@ public sealed class InitTests : IDisposable
     private bool IsRevoked(X509Certificate2 certificate) => Files("revoked-certificates")
         .Select(file => certificate.NotBefore < RevokedList.Read(file).CutoffOf(certificate.Subject))
         .Distinct().Single();
+
+    private void AddFourthServer()
+    {
+        var plan = At("init.cfg");
+        File.WriteAllText(plan, File.ReadAllText(plan).Replace("zk2,zk3", "zk2,zk3,zk4", StringComparison.Ordinal));
+        Run(0);
+    }
 
     private string At(string name) => Path.GetFullPath(name, Root);
 
