@@ -282,6 +282,12 @@ public enum NoticeKind
 
     /// <summary><c>inheritAcls.refuseOpening</c> has refused that.</summary>
     AclOpeningRefused,
+
+    /// <summary>The history lacks confirmed writes up to the zxid in the value, so the server does not lead.</summary>
+    AwaitsMissingWrites,
+
+    /// <summary>The server goes on without those writes. The text says why.</summary>
+    WritesLost,
 }
 
 /// <summary>A state change for the host to log.</summary>

@@ -16,7 +16,6 @@ public sealed class RecoveredState
 {
     private readonly TxnApplier _applier;
     private (Zxid Last, Zxid Next)? _epochChange;   // no digest has been compared since
-    private EpochTable _logged = new();
     private Zxid _writeOfEarlierEpoch;
     private (Zxid Mark, Zxid WriteBefore)? _loneRunMark;
     private HistoryRecord? _record;
@@ -103,11 +102,20 @@ public sealed class RecoveredState
     /// <summary>After <c>quoll rejoin</c>: the server whose history this one is to take.</summary>
     internal long? RejoinsFrom { get; set; }
 
-    /// <summary>The saved commit mark, if the history ends before it.</summary>
-    internal Zxid? MissingWrite { get; private set; }
+    /// <summary>The saved commit mark, if the history ends before it, or has a gap before it.</summary>
+    internal Zxid? MissingWrite { get; set; }
+
+    /// <summary>Set if these missing writes restrict the server's vote.</summary>
+    internal HistoryFloor? Floor { get; set; }
+
+    /// <summary>The last transaction that this server has, or knows to be committed.</summary>
+    internal Zxid LastKnown => Floor?.Mark > LastZxid ? Floor.Mark : LastZxid;
+
+    /// <summary>The table of the snapshot and the log after it.</summary>
+    internal EpochTable Logged { get; private set; } = new();
 
     /// <summary>The record of this history, from the saved record and from the log.</summary>
-    internal HistoryRecord Record => _record ?? new HistoryRecord(_logged, ProvedMark, null);
+    internal HistoryRecord Record => _record ?? new HistoryRecord(Logged, ProvedMark, null);
 
     // A server that was its own quorum has committed its whole log. Epoch 0 is that of a standalone server. Otherwise a
     // transaction proves only that its epoch was established, and so that all earlier ones are committed.
@@ -143,15 +151,14 @@ public sealed class RecoveredState
     {
         loader.Complete();
         History.RestartAt(Database.LastProcessed);
-        _logged = EpochTable.OfSnapshot(Database.LastProcessed);
+        Logged = EpochTable.OfSnapshot(Database.LastProcessed);
         _writeOfEarlierEpoch = Database.LastProcessed.IsEpochStart ? default : loader.WriteOfEarlierEpoch;
     }
 
     /// <summary>Takes the saved record, once the log and all other files are read; null if there is none.</summary>
     internal void TakeRecord(HistoryRecord? saved)
     {
-        MissingWrite = saved?.Mark > LastZxid ? saved.Mark : null;
-        var record = saved?.ContinuedBy(Snapshot ?? default, _logged) ?? new(_logged, default, Members?.VotersText);
+        var record = saved?.ContinuedBy(Snapshot ?? default, Logged) ?? new(Logged, default, Members?.VotersText);
         _record = record.Mark < ProvedMark ? record with { Mark = ProvedMark } : record;
     }
 
@@ -166,7 +173,7 @@ public sealed class RecoveredState
             var write = Database.LastWrite;
             Database.IsNewestDigestRight = null;
             _applier.Apply(txn);
-            _logged.OnLogged(txn);
+            Logged.OnLogged(txn);
             if (Moves.IsLoneRunMark(_applier.Header))
                 _loneRunMark = (LastZxid, write);
             if (LastZxid.Epoch != last.Epoch && write <= last)

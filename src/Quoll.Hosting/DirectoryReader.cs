@@ -1,4 +1,5 @@
 using Quoll.Core;
+using Quoll.Core.Election;
 using Quoll.Core.Quorum;
 using Quoll.Core.Zab;
 using Quoll.Protocol;
@@ -14,9 +15,9 @@ internal static class DirectoryReader
     {
         var recovery = RecoveryOf(files, options);
         var (state, report) = Load(recovery, files, options);
-        recovery.Repair();
+        report = recovery.Repair(report);
         if (state.IsOfEnsemble)
-            state.TakeRecord(HistoryRecord.Parse(files.Notes.Read(MemberNotes.History) ?? ""));
+            state.TakeRecord(SavedRecord(files));
         return (state, report);
     }
 
@@ -25,10 +26,16 @@ internal static class DirectoryReader
         Load(RecoveryOf(files, options), files, options);
 
     /// <summary>The same without a tree in memory, unless a snapshot lacks its log.</summary>
-    public static (RecoveredState State, RecoveryReport Report) Scan(ServerFiles files, PeerOptions options) =>
-        RecoveryOf(files, options).Scan() is { RenamedFrom: null } report
-            ? Complete(new RecoveredState(options), report, files, options)
-            : Load(files, options);
+    public static (RecoveredState State, RecoveryReport Report) Scan(ServerFiles files, PeerOptions options)
+    {
+        var saved = SavedRecord(files);
+        var (target, report) = RecoveryOf(files, options).Read(() => new TableTarget());
+        if (report.RenamedFrom is not null)
+            return Load(files, options);
+        var read = Complete(new RecoveredState(options), report, files, options);
+        CompareMark(read, saved, target.Table, files, options);
+        return read;
+    }
 
     /// <summary>The ensemble configuration that the server last used; null if none was saved.</summary>
     public static EnsembleConfig? SavedMembers(ServerFiles files) =>
@@ -39,9 +46,43 @@ internal static class DirectoryReader
 
     private static (RecoveredState, RecoveryReport) Load(Recovery recovery, ServerFiles files, PeerOptions options)
     {
+        // The record comes first, because a running server moves its mark while the log is read.
+        var saved = SavedRecord(files);
         var (target, report) = recovery.Read(() => new Target(new RecoveredState(options)));
         RefuseFuzzySnapshot(target.State, report, files);
-        return Complete(target.State, report, files, options);
+        var read = Complete(target.State, report, files, options);
+        CompareMark(read, saved, target.State.Logged, files, options);
+        return read;
+    }
+
+    private static HistoryRecord? SavedRecord(ServerFiles files) =>
+        HistoryRecord.Parse(files.Notes.Read(MemberNotes.History) ?? "");
+
+    private static void CompareMark(
+        (RecoveredState, RecoveryReport) read, HistoryRecord? saved, EpochTable logged, ServerFiles files,
+        PeerOptions options)
+    {
+        var (state, report) = read;
+        var floor = saved is null || !state.IsOfEnsemble ? null : new HistoryFloor(saved);
+        if (floor?.IsMissingIn(logged) != true)
+            return;
+        state.MissingWrite = floor.Mark;
+
+        // Without fsync, any power cut can leave the mark beyond the log. A server without data has other rules.
+        var hasOwnData = !report.Empty && !state.IsLost && state.RejoinsFrom is null;
+        if (hasOwnData && files.Log.ForceSync && VotesAmongOthers(state, options))
+            state.Floor = floor;
+    }
+
+    // The basic election does not show whether all voters look for a leader.
+    private static bool VotesAmongOthers(RecoveredState state, PeerOptions options)
+    {
+        if (options.Ensemble is not { } configured || options.ElectionAlg == ElectionAlgorithm.Basic)
+            return false;
+        var current = Membership.Newer(configured, options.ReconfigEnabled ? state.Members : null);
+        var next = options.ReconfigEnabled ? state.NextMembers ?? current : current;
+        var voters = current.Voters.Union(next.Voters).ToList();
+        return voters.Count > 1 && voters.Contains(options.ServerId);
     }
 
     // Apache's server applies changes while it writes a snapshot, and only the log completes that. Under its later name
@@ -121,5 +162,19 @@ internal static class DirectoryReader
         public void Load(Zxid zxid, Action<ISnapshotHandler> source) => State.Load(zxid, source);
 
         public void Replay(ReadOnlySpan<byte> txn) => State.Replay(txn);
+    }
+
+    /// <summary>Keeps only the epochs.</summary>
+    private sealed class TableTarget : IRecoveryTarget
+    {
+        public EpochTable Table { get; private set; } = new();
+
+        public void Load(Zxid zxid, Action<ISnapshotHandler> source)
+        {
+            source(new SnapshotBody.Nobody());
+            Table = EpochTable.OfSnapshot(zxid);
+        }
+
+        public void Replay(ReadOnlySpan<byte> txn) => Table.OnLogged(txn);
     }
 }

@@ -67,9 +67,8 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
     public (T Target, RecoveryReport Report) Run<T>(Func<T> newTarget)
         where T : IRecoveryTarget
     {
-        var read = Read(newTarget);
-        Repair();
-        return read;
+        var (target, report) = Read(newTarget);
+        return (target, Repair(report));
     }
 
     /// <summary>Reads and checks the files without building a tree, and changes none.</summary>
@@ -105,8 +104,8 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
         });
     }
 
-    /// <summary>Removes the traces of a crash that the reading has found.</summary>
-    internal void Repair()
+    /// <summary>Removes the traces of a crash that the reading has found, and adds to its report.</summary>
+    internal RecoveryReport Repair(RecoveryReport report)
     {
         if (_growing is not null)
             throw new StorageException($"{_growing} grew while it was read: stop the server that is writing to it");
@@ -116,6 +115,7 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
         // After a failed sync, or a killed process, a snapshot may have its name only in memory. This server tells others that it has it.
         disk.SyncDirectory(snapshotDirectory);
         _repairs.ForEach(repair => repair());
+        return report with { Remarks = _remarks.ToList() };
     }
 
     private (T Target, UsableSnapshot? Snapshot) LoadSnapshot<T>(Func<T> newTarget, List<(Zxid Zxid, string Path)> logs)
@@ -240,8 +240,11 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
             }
 
             CheckEnd(reader, logs[i].Path, here, from);
-            if (i == logs.Count - 1)
-                _repairs.Add(() => MakeLast(logs[^1].Path, start, reader.Torn));
+            if (i < logs.Count - 1)
+                continue;
+            if (reader.IsFollowed)
+                _repairs.Add(() => KeepTail(logs[^1].Path, start, reader.EndOfTear, last));
+            _repairs.Add(() => MakeLast(logs[^1].Path, start, reader.Torn));
         }
 
         return (count, last);
@@ -304,9 +307,26 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
                 + "The file is corrupt, and may contain acknowledged writes: restore it from a copy");
         }
 
+        // A sector that the disk has lost looks the same, so nothing here shows whether the write was acknowledged.
         _remarks.Add(
-            $"{path}: offset {reader.Position}: discarded the last write, which a crash left incomplete"
-            + (reader.IsFollowed ? " (some of its records were intact)" : "") + "; none of it was acknowledged");
+            $"{path}: offset {reader.Position}: discarded an incomplete record"
+            + (reader.IsFollowed ? " and the intact records after it" : "")
+            + ". A crash during a write causes this, and so can a damaged disk");
+    }
+
+    // The intact records may be the only copy of confirmed writes. But a server must also start on a full disk.
+    private void KeepTail(string path, long from, long to, Zxid last)
+    {
+        var aside = new AsideFolder(disk, $"aside.{last.Value:x}.torn");
+        try
+        {
+            aside.CopyRecords(path, from, to, Path.GetFileName(path));
+            _remarks.Add($"{path}: a copy of the discarded records is in {aside.Paths[0]}");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            _remarks.Add($"{path}: the discarded records could not be copied: {e.Message}");
+        }
     }
 
     // Apache's server does not start on a log without a header.

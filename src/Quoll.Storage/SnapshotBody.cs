@@ -1,5 +1,7 @@
+using System.Buffers.Binary;
 using System.ComponentModel;
 using Quoll.Protocol;
+using Quoll.Protocol.Checksums;
 using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
 
@@ -30,6 +32,7 @@ public static class SnapshotBody
         var parser = new SnapshotParser(new Nobody());
         var buffer = LargeArray.Zeroed<byte>(BlockSize);
         stream.ReadExactly(buffer, 0, SnapshotFileWriter.HeaderLength);
+        var checksum = Adler32.Append(1, buffer.AsSpan(0, SnapshotFileWriter.HeaderLength));
         var filled = 0;
         while (true)
         {
@@ -39,7 +42,10 @@ public static class SnapshotBody
             if (read == 0)
                 throw new InvalidDataException($"{found.Path}: the file ends too early");
             filled += read;
-            var taken = parser.Take(buffer.AsSpan(0, filled));
+            var taken = Parse(parser, buffer.AsSpan(0, filled), found.Path);
+            checksum = Adler32.Append(checksum, buffer.AsSpan(0, taken));
+            if (parser.Complete && ReadSeal(buffer.AsSpan(taken, filled - taken), stream) != checksum)
+                throw new InvalidDataException($"{found.Path}: a wrong checksum");
             if (taken > 0 && !take(buffer.AsMemory(0, taken)))
                 return false;
             if (parser.Complete)
@@ -47,6 +53,28 @@ public static class SnapshotBody
             buffer.AsSpan(taken, filled - taken).CopyTo(buffer);
             filled -= taken;
         }
+    }
+
+    private static int Parse(SnapshotParser parser, ReadOnlySpan<byte> bytes, string path)
+    {
+        try
+        {
+            return parser.Take(bytes);
+        }
+        catch (InvalidSnapshotException e)
+        {
+            throw new InvalidDataException($"{path}: {e.Message}", e);
+        }
+    }
+
+    // The disk may have damaged the file since it was written, and a learner receives no checksum.
+    private static long ReadSeal(ReadOnlySpan<byte> buffered, Stream rest)
+    {
+        Span<byte> seal = stackalloc byte[sizeof(long)];
+        var count = Math.Min(buffered.Length, seal.Length);
+        buffered[..count].CopyTo(seal);
+        rest.ReadExactly(seal[count..]);
+        return BinaryPrimitives.ReadInt64BigEndian(seal);
     }
 
     /// <summary>Only the boundaries of the parts matter.</summary>

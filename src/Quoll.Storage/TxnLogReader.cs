@@ -54,6 +54,9 @@ public sealed class TxnLogReader : IDisposable
     /// <summary>True if complete records of the same write follow the unfinished one.</summary>
     public bool IsFollowed { get; private set; }
 
+    /// <summary>If <see cref="Torn"/>: the end of the last byte that is not zero.</summary>
+    internal long EndOfTear { get; private set; }
+
     /// <summary>True if a server has appended to the file since this reader read its end. That is no damage.</summary>
     internal bool IsGrowing { get; private set; }
 
@@ -177,7 +180,7 @@ public sealed class TxnLogReader : IDisposable
 
         var tear = new TxnLogTear(Peek(Position, end - Position), Position, endsFile: end == _length, _maxLength, _last);
         var damage = tear.FindDamage(out var isFollowed);
-        IsFollowed = isFollowed;
+        (IsFollowed, EndOfTear) = (isFollowed, end);
         return damage is null ? End(torn: true) : throw Damaged(damage);
     }
 

@@ -15,6 +15,8 @@ internal sealed class Faults(Simulation simulation, IReadOnlyList<IInterruptible
     /// <summary>The number of injected faults, by name.</summary>
     public SortedDictionary<string, int> Injected { get; } = new(StringComparer.Ordinal);
 
+    public DiskDamage Damage { get; } = new(simulation);
+
     private IReadOnlyList<SimServer> Servers => simulation.Servers;
 
     public void Inject()
@@ -30,6 +32,12 @@ internal sealed class Faults(Simulation simulation, IReadOnlyList<IInterruptible
         if (simulation.Traits.AddressesChange && simulation.Chance(0.2))
         {
             Count(_addresses.Inject(server));
+            return;
+        }
+
+        if (Damage.IsPossible && simulation.Chance(0.2))
+        {
+            Damage.Inject(Count);
             return;
         }
 
@@ -192,6 +200,7 @@ internal sealed class Faults(Simulation simulation, IReadOnlyList<IInterruptible
     {
         _ambushes.End();
         _addresses.End();
+        Damage.End();
         foreach (var server in Servers)
         {
             server.Disk.WritesLeft = server.Disk.SyncsLeft = server.Disk.NamesLeft = null;

@@ -18,9 +18,10 @@ var election = new Option<ElectionAlgorithm>("--election")
 };
 var reconfig = new Option<bool>("--reconfig") { Description = "change the members in all runs" };
 var hectic = new Option<bool>("--hectic") { Description = "shorten the pauses between faults, and between changes of the members" };
+var damage = new Option<bool>("--damage") { Description = "damage one disk in all runs that replace none" };
 var root = new RootCommand("Runs whole ensembles of Quoll servers on a simulated network, disks and clock, driven by a seed.")
 {
-    seconds, servers, observers, election, reconfig, hectic,
+    seconds, servers, observers, election, reconfig, hectic, damage,
 };
 var totals = new RunTotals();
 SeedLoop.Define(root, RunEnsemble, totals.ToString);
@@ -116,6 +117,7 @@ SeedResult RunEnsemble(ParseResult parsed, int seed)
     var scenario = new Scenario(
         seed, parsed.GetValue(servers), parsed.GetValue(observers), parsed.GetValue(election), parsed.GetValue(reconfig),
         parsed.GetValue(hectic));
+    scenario.Traits.DamagesDisk |= parsed.GetValue(damage) && !scenario.Traits.LosesDisk;
     var violations = scenario.RunSafely(parsed.GetValue(seconds) * 1000);
     totals.Add(scenario, parsed.GetValue(seconds));
     var summary = $"{scenario.Operations} operations, {scenario.Answered} answered, {scenario.Faults.Values.Sum()} faults";

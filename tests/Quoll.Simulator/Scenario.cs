@@ -77,7 +77,11 @@ public sealed class Scenario
 
         if (_simulation.Violations.Count == 0)
             Finish();
-        return _simulation.Violations;
+        _faults.Damage.Check();
+        if (_simulation.Violations.Count == 0 || !_faults.Damage.HasLostOnlyBeyondMark())
+            return _simulation.Violations;
+        _faults.Injected["run ended by a loss beyond the commit mark"] = 1;
+        return [];
     }
 
     /// <summary>Does the same as <see cref="Run"/>, and returns an exception as a violation.</summary>

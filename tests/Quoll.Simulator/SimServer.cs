@@ -277,7 +277,7 @@ internal sealed class SimServer
 
     private RecoveredState Check(RecoveredState state)
     {
-        if (state.DigestMismatches > 0)
+        if (state.DigestMismatches > 0 && !Mirror.HasGap)
             _simulation.ReportStep($"server {Id} reads {state.LastZxid}, but {state.DigestMismatches} digests in its log do not match");
         return state;
     }
@@ -374,6 +374,8 @@ internal sealed class SimServer
                 Rules.OnLooking();
             else if (notice.Kind == NoticeKind.Leading)
                 Rules.OnLeading();
+            else if (notice.Kind == NoticeKind.AwaitsMissingWrites)
+                Rules.OnAwaitsMissingWrites();
             else if (notice.Kind == NoticeKind.RoleEnded)
                 Tenure++;
             else if (notice.Kind == NoticeKind.DigestMismatch)

@@ -47,6 +47,7 @@ public sealed class Traits
         ServerWithoutExtensions = random.Next(3) == 0 ? 1 + random.Next(4) : 0;
         AuditLogStalls = random.Next(8) == 0;
         SendsInvalidPackets = random.Next(8) == 0;
+        DamagesDisk = random.Next(3) == 0 && !LosesDisk;
     }
 
     /// <summary>Observers connect to followers, not to the leader. This is so in half of the runs with observers.</summary>
@@ -92,6 +93,9 @@ public sealed class Traits
 
     /// <summary>Once in the run, the disk of one server is replaced by an empty one.</summary>
     public bool LosesDisk { get; }
+
+    /// <summary>At times, the disk of one server damages synced parts of its logs and snapshots.</summary>
+    public bool DamagesDisk { get; internal set; }
 
     /// <summary>Logs have a volume of their own, and only this one is replaced.</summary>
     public bool LosesLog { get; }

@@ -18,6 +18,7 @@ simulations=(
   "--seconds 5 --hectic --reconfig --servers 5 --observers 1"
   "--seconds 5 --election basic"
   "--seconds 2 --hectic --election basic --servers 5 --observers 1"
+  "--seconds 10 --damage"
   "operator"
   "silence"
   "sessions"

@@ -32,6 +32,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     private readonly ExistingLeaders _existing = new(self, members);
     private readonly VoteSender _sender = new(self, members, lane);
     private readonly ReachableVoters _reachable = new(self, members);
+    private readonly Offers _offers = new(self, members);
     private readonly Dictionary<long, Notification> _receivedEarly = [];
     private readonly Dictionary<long, Notification> _elsewhere = [];
     private readonly Dictionary<long, Vote> _histories = [];
@@ -40,6 +41,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     private Vote _own;
     private Vote _initial;
     private Vote _vote;
+    private Vote? _remainder;
     private Instant _now;
     private Instant _resendAt;
     private int _resendAfter;
@@ -74,6 +76,8 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     /// <inheritdoc cref="ExistingLeaders.JoinedThrough"/>
     public long? JoinedThrough => _existing.JoinedThrough;
 
+    public Vote? LoweredFloor { get; private set; }
+
     public Vote? HistoryOf(long server) => _histories.TryGetValue(server, out var vote) ? vote : null;
 
     // The server has no vote, and only joins the leader that the others have.
@@ -84,7 +88,13 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     // The server must not lead. It has no vote until it receives one, and joins that one's round.
     private bool OnlySupports => HasVote && _initial != _own;
 
-    private Notification Message => new(State, _vote, Round, 2) { MissesLeader = MissesLeader };
+    private bool MayLead => _mayLead && !Abstains;
+
+    // The server lacks confirmed writes, and knows no candidate that has them.
+    private bool AsksForOffers => _remainder is not null && State == ServerState.Looking && _vote.Zxid.IsUnknown;
+
+    // Apache's servers answer a vote without a history only if its round is older than theirs.
+    private Notification Message => new(State, _vote, AsksForOffers ? 0 : Round, 2) { MissesLeader = MissesLeader };
 
     public void Look(Zxid lastZxid, long peerEpoch, Instant now, bool mayLead = true)
     {
@@ -93,6 +103,8 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         _initial = FirstVote(mayLead);
         _existing.Forget();
         Sponsorship.Forget();
+        _offers.Forget();
+        LoweredFloor = null;
 
         // A server whose voters or leader have left it joins their round: a new one would discard their votes.
         List<KeyValuePair<long, Notification>> waiting = [.. _receivedEarly, .. _wasDeserted ? _elsewhere : []];
@@ -102,6 +114,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         BeginRound(_initial);
         foreach (var (from, received) in waiting)
             OnNotification(from, received);
+        LowerFloorIfUnreached();
     }
 
     /// <summary>As <see cref="IElection.Pause"/>. Notifications that arrive before the next <see cref="Look"/> wait for it.</summary>
@@ -130,12 +143,15 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     public bool TryAppoint(Vote vote)
     {
         (State, _phase, _vote, _wasDeserted) = (ServerState.Looking, ElectionPhase.Decided, vote, false);
+        LoweredFloor = null;
         _receivedEarly.Clear();
         _elsewhere.Clear();
         return true;
     }
 
     public void Prepare(bool isNewcomer, long? sponsor) => (IsNewcomer, Sponsorship.Sponsor) = (isNewcomer, sponsor);
+
+    public void SetRemainder(Vote? remainder) => _remainder = remainder;
 
     public void OnLeaderWatched(bool isSilent, bool asks)
     {
@@ -166,6 +182,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     public void OnReachable(long server, bool reachable)
     {
         var isNews = _reachable.OnReachable(server, reachable);
+        _offers.OnConnectionChanged(server);
         if (!reachable)
             Tally();
         else if (isNews && _phase == ElectionPhase.Voting && members.Voters.Contains(server))
@@ -176,6 +193,8 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     {
         _reachable.OnReceived(from);
         Sponsorship.OnReceived(from, received);
+        if (_remainder is not null && members.Voters.Contains(from))
+            _offers.OnReceived(from, received, _now);
         if (received.MissesLeader)
         {
             if (!MissesLeader && _phase != ElectionPhase.Paused)
@@ -193,6 +212,31 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
                 _sender.SendSparingly(from, Message, _now);
             else
                 Answer(from);
+        }
+
+        LowerFloorIfUnreached();
+    }
+
+    // All voters look, and none reaches the floor, so the best history that is left must win. Merely to drop the floor
+    // would not do: another voter may have the missing writes under an older epoch.
+    private void LowerFloorIfUnreached()
+    {
+        if (_phase != ElectionPhase.Voting || _remainder is not { } remainder || !_offers.AreComplete)
+            return;
+        var best = _offers.Best(remainder);
+        if (best.Leader != self && !_own.Beats(best with { Leader = self }))
+            return;
+        LoweredFloor = _own = best with { Leader = self };
+        if (best.Leader == self)
+            (_mayLead, _remainder) = (true, null);
+        _initial = FirstVote(_mayLead);
+        var offers = _offers.ToList();
+        Round = offers.Count > 0 ? Math.Max(offers[^1].Value.Round, Round) : Round;
+        BeginRound(_initial);
+        foreach (var (from, received) in offers)
+        {
+            if (_phase == ElectionPhase.Voting)
+                OnVoterWhileVoting(from, received);
         }
     }
 
@@ -265,13 +309,48 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
             _outsiders.Add(from);
         else if (_outsiders.Remove(from) && received.Vote.Zxid.IsUnknown)
             Answer(from);
+        if (received.Vote.Zxid.IsUnknown)
+            OnVoteWithoutHistory(from, received);
         if (received.Vote.Zxid.IsUnknown || Abstains)
             return;
+        if (received.Vote.Leader == self && !MayLead)
+        {
+            OnOutdatedSupport(from, received);
+            return;
+        }
+
         if (Sponsorship.ListensTo(from) && !TryConsider(from, received))
             return;
         if (received.Round == Round)
             _ballots.OnVote(from, received.Vote);
         Tally();
+    }
+
+    private void OnVoteWithoutHistory(long from, in Notification received)
+    {
+        // This server's candidate has lost the history for which it stood. Only a new round forgets that vote.
+        if (from == _vote.Leader && !IsNew(from))
+        {
+            Round++;
+            BeginRound(_initial);
+        }
+        else if (received.Vote.PeerEpoch > 0 && !AsksForOffers)
+        {
+            Answer(from);
+        }
+    }
+
+    // The sender votes for a history that this server has lost since, and will adopt no lesser one in its round.
+    private void OnOutdatedSupport(long from, in Notification received)
+    {
+        if (_vote.Zxid.IsUnknown || received.Round < Round)
+        {
+            Answer(from);
+            return;
+        }
+
+        Round = received.Round + 1;
+        BeginRound(_vote);
     }
 
     // Adopts a newer round or a better vote. Returns false for a vote of an older round.
@@ -313,7 +392,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         if (inRound && members.Votes && _vote == received.Vote)
             supporters.Add(self);
 
-        var leads = leader == self ? inRound : _ballots.Leads(leader);
+        var leads = leader == self ? inRound && MayLead : _ballots.Leads(leader);
         if (leads && Sponsorship.MayFollow(leader) && members.IsBehindLeader([.. supporters]))
         {
             Round = received.Round;
@@ -331,7 +410,9 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     {
         if (!members.Votes)
             return new Vote(long.MinValue, new Zxid(long.MinValue), long.MinValue);
-        return mayLead ? _own : new Vote(self, Zxids.Unknown, 0);
+
+        // The epoch shows that a server with a floor is not empty.
+        return mayLead ? _own : new Vote(self, Zxids.Unknown, _remainder is null ? 0 : Math.Max(_own.PeerEpoch, 1));
     }
 
     private bool IsBetterVoteForAnother(in Notification said) =>
@@ -342,7 +423,8 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
 
     private void Resend()
     {
-        _resendAfter = Math.Min(_resendAfter * 2, HasVote ? LastResendMs : LastResendWithoutVoteMs);
+        var last = HasVote && _remainder is null ? LastResendMs : LastResendWithoutVoteMs;
+        _resendAfter = Math.Min(_resendAfter * 2, last);
         if (_now >= _avoidsNewAt && IsNew(_vote.Leader))
             AvoidNew();
         else
@@ -410,7 +492,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
 
     private void Decide(Vote vote)
     {
-        Invariant.Holds(_phase == ElectionPhase.Voting);
+        Invariant.Holds(_phase == ElectionPhase.Voting && (vote.Leader != self || MayLead));
         (_phase, _vote) = (ElectionPhase.Decided, vote);
     }
 

@@ -42,6 +42,9 @@ internal interface IElection
     /// <summary>The server that has named the elected leader, if that leads under other voters.</summary>
     long? JoinedThrough => null;
 
+    /// <summary>The history to which this election has lowered the server's floor; null if it has not.</summary>
+    Vote? LoweredFloor => null;
+
     /// <summary>The end of a server's history at the time at which it began to look for a leader; null if it is not known.</summary>
     Vote? HistoryOf(long server);
 
@@ -79,6 +82,12 @@ internal interface IElection
 
     /// <summary>Before <see cref="Look"/>: whether this server is new, and whose leader it must join, if any.</summary>
     void Prepare(bool isNewcomer, long? sponsor) { }
+
+    /// <summary>
+    /// Before <see cref="Look"/>: the vote for what is left of a history that lacks confirmed writes; null if it lacks
+    /// none. The history that is passed to <see cref="Look"/> is then the floor, which a candidate must reach.
+    /// </summary>
+    void SetRemainder(Vote? remainder) { }
 
     /// <summary>Tells whether the leader is silent, and may ask the other voters whether they hear from it.</summary>
     void OnLeaderWatched(bool isSilent, bool asks) { }

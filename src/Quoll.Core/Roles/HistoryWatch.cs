@@ -21,11 +21,12 @@ internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
 
     /// <summary>The directory was read, at the start or again.</summary>
     /// <param name="state">What was read.</param>
-    /// <param name="isStart">Only at the start does a history that ends before the saved mark show lost files.</param>
+    /// <param name="isStart">Later, an observer's interrupted SNAP can leave a history before its mark.</param>
     public void OnRead(RecoveredState state, bool isStart)
     {
         ensemble.Digests.OnCompared(state.Database.IsNewestDigestRight);
-        if (isStart && state.MissingWrite is { } write)
+        ensemble.Keeper.Floor = ensemble.Eligibility.IsLost ? null : state.Floor;
+        if (isStart && state.MissingWrite is { } write && write > state.LastZxid)
             ensemble.Notices.Add(new Notice(NoticeKind.WritesMissing, ensemble.Self, write.Value, $"{state.LastZxid}"));
         (_writeBeforeMark, UndoesLoneRun) = (state.WriteBeforeOnlyMark, false);
         if (state.LoneRun is null)
@@ -40,14 +41,63 @@ internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
     /// <summary>While a server serves under a leader, its memory has only committed transactions.</summary>
     public void MoveMark()
     {
-        if (replica.State is { Serves: true, IsReadOnly: false })
-            ensemble.Keeper.OnCommitted(replica.Database.LastWrite);
+        // Apache's fuzzy snapshot can have writes before the log has them.
+        var (write, applied) = (replica.Database.LastWrite, replica.Database.LastProcessed);
+        if (replica.State is not { Serves: true, IsReadOnly: false } || write > applied)
+            return;
+
+        // No crash may leave the mark beyond the log.
+        Invariant.Holds(write <= replica.State.Proposals.Synced);
+        ensemble.Keeper.OnCommitted(write);
+        if (applied >= ensemble.Keeper.Floor?.Mark)
+            ensemble.EndFloorIfReached();
     }
 
     public void SaveMark()
     {
         MoveMark();
         ensemble.Keeper.TrySave();
+    }
+
+    /// <summary>Begins an election, with the history that this server can answer for.</summary>
+    public void Look(IElection election, Instant now)
+    {
+        var (last, epoch) = (ensemble.KnownLast, ensemble.KnownEpoch);
+        Vote? remainder = null;
+        if (ensemble.Eligibility.StaysOut)
+        {
+            (last, epoch) = (Zxids.Unknown, Vote.EpochOfOutsider);
+        }
+        else if (ensemble.Keeper.Floor is { } floor)
+        {
+            remainder = new Vote(ensemble.Self, last, floor.IntactEpochOf(ensemble.Keeper.Table));
+            (last, epoch) = (last > floor.Mark ? last : floor.Mark, Math.Max(epoch, floor.Mark.Epoch));
+            ensemble.Notices.Add(new Notice(NoticeKind.AwaitsMissingWrites, ensemble.Self, floor.Mark.Value));
+        }
+
+        election.SetRemainder(remainder);
+        election.Look(last, epoch, now, mayLead: remainder is null && ensemble.Eligibility.RejoinsFrom is null);
+    }
+
+    /// <summary>Between two roles, memory and disk are equal. What an election has found no longer holds.</summary>
+    public void BeforeElection()
+    {
+        Invariant.Holds(ensemble.Keeper.Mark <= ensemble.History.Last);
+        ensemble.EndFloorIfReached();
+        ensemble.Keeper.Floor?.LoweredEpoch = null;
+    }
+
+    /// <param name="leader">The vote for the elected or appointed server.</param>
+    /// <param name="lowered">See <see cref="IElection.LoweredFloor"/>.</param>
+    public void OnElected(Vote leader, Vote? lowered)
+    {
+        if (ensemble.Keeper.Floor is not { } floor)
+            return;
+
+        // A later epoch was granted by a quorum that did not rely on the lost writes.
+        var least = lowered?.Zxid < floor.Mark ? lowered.Value.Zxid : floor.Mark;
+        floor.LeastOfLeader = leader.PeerEpoch > (lowered?.PeerEpoch ?? ensemble.Epochs.Current) ? default : least;
+        floor.LoweredEpoch = lowered is null ? null : floor.IntactEpochOf(ensemble.Keeper.Table);
     }
 
     /// <summary>Ends a learner whose tree its master can repair. It asks for a snapshot when it connects again.</summary>

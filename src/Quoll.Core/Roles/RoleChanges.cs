@@ -61,7 +61,7 @@ internal sealed class RoleChanges : ILearnerHost
         {
             Members = members;
             members.Begin(
-                recovered.Members, recovered.NextMembers, recovered.DisplacedMembers, recovered.LastZxid,
+                recovered.Members, recovered.NextMembers, recovered.DisplacedMembers, recovered.LastKnown,
                 options.ReconfigEnabled);
         }
 
@@ -205,7 +205,7 @@ internal sealed class RoleChanges : ILearnerHost
         _replica.Replace(state);
         Ensemble.History.Become(state.History);
         Ensemble.Epochs.OnRead(state.AcceptedEpoch, state.CurrentEpoch);
-        Members?.OnTruncated(state.LastZxid);
+        Members?.OnTruncated(state.LastKnown);
         Ensemble.Keeper.OnReplaced(state.Record.Table, state.Record.Mark);
         Watch.OnRead(state, isStart: false);
         _isRejoinRequested = false;
@@ -361,6 +361,7 @@ internal sealed class RoleChanges : ILearnerHost
     private void TakeRole(Vote vote, bool isAppointed)
     {
         Enter(vote.Leader == _options.ServerId ? RolePhase.Leading : RolePhase.Learning);
+        Watch.OnElected(vote, Election.LoweredFloor);
         _replica.EndBeingAlone();
         _outbox.Peers.Stats.OnElected(_now);
         Ensemble.Notice(NoticeKind.Elected, vote.Leader, $"round {Election.Round}, last zxid {vote.Zxid}");
@@ -446,15 +447,13 @@ internal sealed class RoleChanges : ILearnerHost
         if (next.Avoid is { } failed)
             Election.Avoid(failed, _now + Ensemble.InitTime);
         Ensemble.Epochs.OnLogged(Ensemble.History.Last.Epoch);
+        Watch.BeforeElection();
         _replica.OnLeaderLost();
         _outbox.Peers.Stats.OnLooking(_now);
         if (next is NextRole.Appoint(var server) && TryAppoint(server))
             return;
         Election.Prepare(Ensemble.IsNewcomer, Ensemble.Eligibility.RejoinsFrom);
-        var (last, epoch) = Ensemble.Eligibility.StaysOut
-            ? (Zxids.Unknown, Vote.EpochOfOutsider)
-            : (Ensemble.KnownLast, Ensemble.KnownEpoch);
-        Election.Look(last, epoch, _now, mayLead: Ensemble.Eligibility.RejoinsFrom is null);
+        Watch.Look(Election, _now);
         var has = $"last zxid {Ensemble.KnownLast}, epoch {Ensemble.KnownEpoch}";
         Ensemble.Notice(NoticeKind.Looking, _options.ServerId, has);
     }

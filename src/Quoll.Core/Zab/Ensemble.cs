@@ -118,7 +118,7 @@ internal sealed record Ensemble(
     public Zxid KnownLast => Eligibility.IsLost ? Zxids.Unknown : History.Last;
 
     /// <summary>The newest epoch whose history this server can answer for.</summary>
-    public long KnownEpoch => Eligibility.IsLost ? 0 : Epochs.Current;
+    public long KnownEpoch => Eligibility.IsLost ? 0 : Keeper.Floor?.LoweredEpoch ?? Epochs.Current;
 
     /// <summary>The current ensemble configuration.</summary>
     public EnsembleConfig Config => Members.Current;
@@ -129,7 +129,7 @@ internal sealed record Ensemble(
     public bool VoteCounts => Votes && Eligibility.MayVote;
 
     /// <summary>True if this server may be elected.</summary>
-    public bool MayLead => VoteCounts && Eligibility.RejoinsFrom is null;
+    public bool MayLead => VoteCounts && Eligibility.RejoinsFrom is null && Keeper.Floor is null;
 
     /// <summary>Time has passed. The host reports that often, and a long step means that the process stood still.</summary>
     public void Pass(long milliseconds) => Awake += Math.Min(milliseconds, LeaderTimeout / 4);
@@ -141,6 +141,8 @@ internal sealed record Ensemble(
             Notice(NoticeKind.RunsAlone, Self, "");
         Members.OnEpochBegins();
         Keeper.Voters = (Members.Next ?? Config).VotersText;
+        Invariant.Holds(Keeper.Floor is null or { LoweredEpoch: not null });
+        GiveUpMissingWrites("no voter that can lead has them");
         if (Members.IsOnlyVoter)
             Keeper.OnAlone(new LoneRun(History.Last, Epochs.Current));
         else
@@ -166,9 +168,31 @@ internal sealed record Ensemble(
 
     public void OnServing(Term term) => (LastTerm, SilentLeaders) = (term, 0);
 
-    /// <summary>This server has a leader's history on disk.</summary>
-    public void OnHistoryReceived()
+    /// <summary>Ends the floor if the history has the missing writes again. The disk must have them, too.</summary>
+    public void EndFloorIfReached()
     {
+        if (Keeper.Floor?.IsMissingIn(Keeper.Table) == false)
+            Keeper.EndFloor();
+    }
+
+    private void GiveUpMissingWrites(string why)
+    {
+        if (Keeper.Floor is not { } floor)
+            return;
+        Notices.Add(new Notice(NoticeKind.WritesLost, Self, floor.Mark.Value, why));
+        Keeper.EndFloor();
+    }
+
+    /// <summary>This server has a leader's history on disk.</summary>
+    /// <param name="masterHasMissingWrites">
+    /// A master sends history only as far as its own disk has it, so these writes may still follow.
+    /// </param>
+    public void OnHistoryReceived(bool masterHasMissingWrites)
+    {
+        Keeper.Floor?.LoweredEpoch = null;
+        EndFloorIfReached();
+        if (!masterHasMissingWrites)
+            GiveUpMissingWrites("its leader did not send them");
         if (Eligibility.RejoinsFrom is not null)
             Disk.Add(DiskEffectKind.EndRejoin, default);
         Eligibility.OnHistoryReceived();

@@ -131,6 +131,11 @@ internal sealed class EpochTable
         return result;
     }
 
+    /// <summary>The first epoch of which another history has more, up to a zxid; null if none is known.</summary>
+    public int? FirstEpochLacking(EpochTable other, Zxid upTo) => other.RowsUpTo(upTo)
+        .Where(row => row.Epoch >= FirstEpoch && (RowOf(row.Epoch)?.Last ?? default) < row.Last)
+        .Select(row => (int?)row.Epoch).FirstOrDefault();
+
     private List<EpochRow> RowsUpTo(Zxid last)
     {
         var rows = _rows.FindAll(row => row.Epoch < last.Epoch);

@@ -36,6 +36,16 @@ internal sealed class HistoryCheck(Ensemble ensemble, MasterPort master, long ep
     /// <summary>The learner asks for a snapshot, because zxids cannot tell what it lacks.</summary>
     public bool AsksForSnapshot { get; private set; }
 
+    /// <summary>The learner lacks confirmed writes, and the master's table shows that it has them.</summary>
+    public bool MasterHasMissingWrites { get; } =
+        info is not null && ensemble.Keeper.Floor?.IsMissingIn(info.Table) == false;
+
+    /// <summary>
+    /// The master needs promises, and lacks writes that the learner has lost. The learner's last zxid cannot show that.
+    /// </summary>
+    public bool IsBelowFloor =>
+        info is { IsEstablished: false } && info.Table.Last < ensemble.Keeper.Floor?.LeastOfLeader;
+
     private EpochTable Own => ensemble.Keeper.Table;
 
     private Zxid Mark => ensemble.Keeper.Mark;
@@ -51,7 +61,8 @@ internal sealed class HistoryCheck(Ensemble ensemble, MasterPort master, long ep
         if (epoch < ensemble.Epochs.Current)
             return Refuse(
                 $"the leader's epoch {epoch} is older than this server's current epoch {ensemble.Epochs.Current}");
-        AsksForSnapshot = _isContradicted || (OffersSnapshot && ensemble.Digests.WantsSnapshot(now));
+        var hasGap = info is not null && ensemble.Keeper.Floor?.HasGapIn(Own) == true;
+        AsksForSnapshot = _isContradicted || hasGap || (OffersSnapshot && ensemble.Digests.WantsSnapshot(now));
         return null;
     }
 

@@ -25,6 +25,18 @@ internal sealed class HistoryKeeper(HistoryRecord record, LoneRun? loneRun, Disk
     /// <inheritdoc cref="HistoryRecord.Voters"/>
     public string? Voters { get; set; } = record.Voters;
 
+    /// <summary>Set while the history lacks confirmed writes. The saved record then stays as it is.</summary>
+    public HistoryFloor? Floor { get; set; }
+
+    /// <summary>The history has the missing writes again, or goes on without them.</summary>
+    public void EndFloor()
+    {
+        if (Table.Contains(Floor!.Saved.Table, Floor.Mark) == Containment.Has)
+            OnCommitted(Floor.Mark);
+        (Floor, _saved) = (null, null);
+        TrySave();
+    }
+
     /// <summary>This write is committed.</summary>
     public void OnCommitted(Zxid write)
     {
@@ -44,7 +56,7 @@ internal sealed class HistoryKeeper(HistoryRecord record, LoneRun? loneRun, Disk
     public bool TrySave()
     {
         var state = (Mark, Table.Last.Epoch, Voters);
-        if (_isReplaced || _saved == state || Voters is null)
+        if (_isReplaced || _saved == state || Voters is null || Floor is not null)
             return false;
         _saved = state;
         Save(replacement: null);
@@ -90,6 +102,11 @@ internal sealed class HistoryKeeper(HistoryRecord record, LoneRun? loneRun, Disk
         disk.Add(DiskEffectKind.SaveLoneRun, default);
     }
 
-    private void Save((Zxid, string)? replacement) =>
-        disk.Add(DiskEffectKind.SaveRecord, default, new HistoryRecord(Table, Mark, Voters) { Replacement = replacement }.ToBytes());
+    private void Save((Zxid, string)? replacement)
+    {
+        // A start takes a mark beyond the log for a damaged disk.
+        Invariant.Holds(Mark <= Table.Last);
+        var current = Floor?.Saved ?? new HistoryRecord(Table, Mark, Voters);
+        disk.Add(DiskEffectKind.SaveRecord, default, (current with { Replacement = replacement }).ToBytes());
+    }
 }

@@ -322,6 +322,12 @@ internal sealed class Learner
         History = new HistoryCheck(_ensemble, _master, Epoch, info);
         if (Refuses(History.BeforePromise(_now)))
             return true;
+        if (History.IsBelowFloor)
+        {
+            Rest(EndCause.History, "it lacks confirmed writes that this server has lost", _ensemble.TickTime);
+            return true;
+        }
+
         _ensemble.Keeper.OnAmongOthers();
         if (History.IsOutdated)
         {
@@ -435,7 +441,7 @@ internal sealed class Learner
 
     private void AcknowledgeEpoch()
     {
-        _ensemble.OnHistoryReceived();
+        _ensemble.OnHistoryReceived(History!.MasterHasMissingWrites);
         _ensemble.Peers.Send(Link, PacketType.Ack, Zxid.OfEpoch(Epoch));
         _received.OnEpochAcknowledged();
         Phase = LearnerPhase.Synced;

@@ -91,6 +91,10 @@ internal static class NoticeLog
             NoticeKind.WritesMissing => new(405, Warning,
                 $"this server's data ends at {text}, but writes up to 0x{value:x} were acknowledged: files were "
                 + $"lost, or replaced by older ones"),
+            NoticeKind.AwaitsMissingWrites => new(408, Warning,
+                $"this server lacks confirmed writes up to zxid 0x{value:x}. {MissingWritesText.Advice(config)}"),
+            NoticeKind.WritesLost => new(409, Error,
+                $"this server continues without confirmed writes up to zxid 0x{value:x}, because {text}"),
             NoticeKind.ConnectionsKept => new(451, Information,
                 $"kept {Plural.Of(value, "client connection")} open during the election"),
             NoticeKind.ConnectionsNotKept =>

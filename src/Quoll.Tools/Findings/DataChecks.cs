@@ -7,6 +7,7 @@ using Quoll.Protocol;
 using Quoll.Protocol.Platform;
 using Quoll.Server.Config;
 using Quoll.Server.Host;
+using Quoll.Server.Status;
 using Quoll.Storage;
 using Quoll.Tools.Backups;
 
@@ -66,6 +67,13 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
             $"A simulated start, which changed no files, reported: {text}", caveat))];
         if (state.MissingLog is { } missing)
             findings.Add(Finding.Warn(missing, "If started now, the server would copy all data from a leader first."));
+        if (state.MissingWrite is { } write)
+        {
+            findings.Add(Finding.Warn(
+                $"The files lack confirmed writes up to {write}: they are damaged, or were replaced by older ones.",
+                state.Floor is null ? Recover : $"The server starts. {MissingWritesText.Advice(config)}."));
+        }
+
         if (report.Empty)
             return [.. findings, CheckEmpty()];
         var source = $"{report.Snapshot ?? "The log"} and {Plural.Of(report.Transactions, "later transaction")}";

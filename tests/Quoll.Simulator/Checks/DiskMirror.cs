@@ -16,6 +16,7 @@ internal sealed class DiskMirror(Simulation simulation, long server)
     private long _savedEpoch;   // the current epoch in its file
     private long? _lost;   // the last transaction on a disk that was replaced
     private long _kept;    // the last one that it has nevertheless
+    private long _beforeDamage;
 
     /// <summary>The last transaction that the snapshot includes.</summary>
     public long Start { get; private set; }
@@ -39,10 +40,24 @@ internal sealed class DiskMirror(Simulation simulation, long server)
     /// <summary>The disk was once replaced. The server may then say that it does not know what it has.</summary>
     public bool WasLost { get; private set; }
 
+    /// <summary>The disk has once damaged files. The server may then claim an older epoch than it has saved.</summary>
+    public bool WasDamaged { get; private set; }
+
+    /// <summary>Damage has removed the end of an epoch from the middle of the log.</summary>
+    public bool HasGap { get; private set; }
+
     /// <summary>
     /// True if a transaction survives, or was on the disk that the server lost: without a vote, the server cannot contradict it.
     /// </summary>
-    public bool Counts(long zxid) => Has(zxid) || zxid <= _lost;
+    public bool Counts(long zxid) => Has(zxid) || zxid <= _lost || zxid <= _beforeDamage;
+
+    /// <summary>The files were damaged, and can be read up to this transaction.</summary>
+    public void OnDamaged(long last, bool hasGap)
+    {
+        _beforeDamage = Math.Max(_beforeDamage, LastSynced);
+        OnTruncation(last);
+        (WasDamaged, HasGap) = (true, HasGap || hasGap);
+    }
 
     /// <summary>The disk, or the volume of the log, was replaced by an empty one.</summary>
     /// <param name="kept">The last transaction in the snapshots that are left.</param>
@@ -100,6 +115,7 @@ internal sealed class DiskMirror(Simulation simulation, long server)
         _synced = 0;
         Start = snapshot;
         _lost = null;
+        HasGap = false;
     }
 
     /// <summary>The disk was read. It must have all that was synced. From now on, all that it has counts as synced.</summary>
@@ -136,7 +152,8 @@ internal sealed class DiskMirror(Simulation simulation, long server)
             return false;
         }
 
-        simulation.Ledger.OnLogged(server, zxid.Value, Last);
+        if (!HasGap)
+            simulation.Ledger.OnLogged(server, zxid.Value, Last);
         _log.Add(zxid.Value);
         return true;
     }

@@ -23,6 +23,8 @@ internal sealed class FeedChecker(Simulation simulation, int maxPause, Random ra
         if (_feed?.Server.Life != _feed?.Life || random.Next(8) == 0)
             _feed = null;
         var server = _feed?.Server ?? simulation.Servers[random.Next(simulation.Servers.Count)];
+        if (server.Mirror.WasDamaged)
+            return;
         if (server.Peer?.Introspection is not { LastCommitted: { } committed } about)
             return;
         if ((_feed ??= Open(server)) is not { Cursor: var cursor })

@@ -127,6 +127,13 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
             CheckVote(said.Vote);
     }
 
+    /// <summary>Crashes alone never leave a voter's history behind its commit mark (I18).</summary>
+    public void OnAwaitsMissingWrites()
+    {
+        if (!Mirror.WasDamaged && !Mirror.WasLost)
+            simulation.ReportStep($"server {server.Id} misses confirmed writes, although its disk has lost nothing");
+    }
+
     /// <summary>A server whose weight is a quorum can commit transactions before it sends any NEWLEADER.</summary>
     public void OnLeading() =>
         simulation.Ledger.Epochs.TryAdd(Mirror.CurrentEpoch, (Role, simulation.Ledger.LastOf(Mirror.LastSynced)));
@@ -145,6 +152,8 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
     {
         // A server that only supports others votes for itself with no history in epoch 0, so that it cannot win.
         var claimsNothing = vote.Zxid.Value == -1 && (Mirror.WasLost || vote.PeerEpoch <= 0);
+        if (Mirror.WasDamaged && (vote.Zxid.Value == -1 || vote.Zxid.Value == Mirror.LastSynced))
+            claimsNothing |= vote.PeerEpoch < Mirror.Epoch || vote.Zxid.Value == -1;
         if (vote.Leader != server.Id || claimsNothing || _claims.Contains((vote.Zxid.Value, vote.PeerEpoch)))
             return;
         simulation.ReportStep(
@@ -206,7 +215,7 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
         var current = reader.ReadInt();
         if (current == -1)
             return;
-        if (current != Mirror.Epoch)
+        if (current > Mirror.Epoch || (current < Mirror.Epoch && !Mirror.WasDamaged))
             simulation.ReportStep($"server {server.Id} reports epoch {current}, but its disk has {Mirror.Epoch}");
         var leader = to.Rules.Role;
         if (!_promises.TryAdd(Mirror.AcceptedEpoch, leader) && _promises[Mirror.AcceptedEpoch] != leader)

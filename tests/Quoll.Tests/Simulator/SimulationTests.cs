@@ -69,6 +69,10 @@ public sealed class SimulationTests
     public void An_ensemble_keeps_its_promises_if_a_disk_is_lost_while_its_members_change() =>
         RunWith(traits => traits is { MembersChange: true, LosesDisk: true }, servers: 5);
 
+    [Fact, Trait(Tier.Trait, Tier.Extended)]
+    public void An_ensemble_keeps_its_promises_while_one_disk_damages_its_files() =>
+        RunWith(traits => traits.DamagesDisk);
+
     [Fact]
     public void A_run_reports_the_states_that_it_has_reached_and_no_others()
     {

@@ -101,8 +101,8 @@ public sealed class DigestRepairTests
         ensemble.Start(Holed, 2);
         ensemble.Run();
 
-        Assert.Equal(["/a", "/b", "/c"], ensemble[2].ZnodesOnDisk());
-        Assert.Empty(ensemble.Serving(2));
+        Assert.Equal(["/a", "/b", "/c"], ensemble.AssertSame());
+        Assert.Equal(2, ensemble[Holed].Peer.Follows);
         ensemble.Start(1);
         ensemble.Run(25_000);
         Assert.Equal(["/a", "/b", "/c"], ensemble.AssertSame());
