@@ -393,10 +393,14 @@ internal sealed class Leader : LearnerMaster, IProposer
     private bool HasWorkingDisk(LearnerHandler learner) => learner.State switch
     {
         HandlerState.Unknown => false,
-        HandlerState.Active =>
-            learner.DiskHasFreeSpace && (learner.Acked > Proposals.Synced || learner.Acked == Proposals.Last),
+        HandlerState.Active => learner.DiskHasFreeSpace && KeepsUp(learner),
         _ => true,
     };
+
+    // A full disk still logs sessions. Under steady writes, a healthy follower is then rarely ahead or done.
+    private bool KeepsUp(LearnerHandler learner) =>
+        learner.Acked > Proposals.Synced || learner.Acked == Proposals.Last
+        || (!Ensemble.DiskHasFreeSpace && !learner.LagsSince(Now + -Ensemble.TickTime));
 
     /// <summary>True if this server and the followers that are in sync are a quorum of a new list.</summary>
     public bool HasQuorumOf(EnsembleConfig next) => Set.HasQuorumOf(next);

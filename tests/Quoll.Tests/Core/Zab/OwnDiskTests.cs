@@ -50,6 +50,26 @@ public sealed class OwnDiskTests
         Assert.NotEmpty(server.Votes);
     }
 
+    // New sessions are logged even on a full disk. Here the followers always owe the acknowledgement of the last one.
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(1, true)]
+    public void A_full_leader_steps_down_in_time_under_steady_writes_unless_a_disk_hangs(int working, bool serves)
+    {
+        using var server = Leads(out var followers);
+        server.Do(peer => peer.OnDiskRoom(false));
+
+        for (var i = 1; i <= (SyncTime + 2_000) / 500 && server.Peer.Serves; i++)
+        {
+            followers[0].Request(0x100000000000000 + i, 0, OpCode.CreateSession, new Bytes().Int(20_000).ToArray());
+            if (i > 1)
+                Ack(followers[..working], Z.Of(2, i - 1));
+            Pass(server, followers, 500);
+        }
+
+        Assert.Equal(serves, server.Peer.Serves);
+    }
+
     [Fact]
     public void A_voter_that_waits_for_history_from_a_full_disk_counts_in_the_quorum_of_the_others()
     {
