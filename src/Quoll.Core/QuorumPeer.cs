@@ -84,7 +84,8 @@ public sealed class QuorumPeer
     public bool Serves => _replica.Serves;
 
     /// <summary>
-    /// More replies are ready than fit into the client lane, or more sessions have expired than one step closes.
+    /// More replies are ready than fit into the client lane, more sessions have expired than one step closes, or closed
+    /// connections had more watches than one step removes.
     /// The host carries out the effects, and calls <see cref="Advance"/> at once.
     /// </summary>
     public bool HasMore => _replica.Service.HasMore;

@@ -13,6 +13,8 @@ internal sealed class StepWork
 
     private const int EventsOfVisit = 8;
 
+    private const int UsedWatchesOfVisit = 4;
+
     public long Visits { get; private set; }
 
     public bool IsAtLimit => Visits >= Limit;
@@ -24,6 +26,9 @@ internal sealed class StepWork
 
     /// <summary>Counts the receivers of an event.</summary>
     public void AddEvents(int receivers) => Visits += receivers / EventsOfVisit;
+
+    /// <summary>Counts the one-shot watches that an event has removed.</summary>
+    public void AddUsedWatches(int watches) => Visits += watches / UsedWatchesOfVisit;
 
     public void Reset() => Visits = 0;
 }

@@ -121,19 +121,23 @@ public sealed class Client
     internal int LastEffect { get; set; }
 
 #pragma warning disable CA1051, SA1401 // The watch tables keep the heads of their chains here, by reference.
-    internal int FirstDataWatch;
-    internal int FirstChildWatch;
+    internal (int First, int Count) DataWatches;
+    internal (int First, int Count) ChildWatches;
 #pragma warning restore CA1051, SA1401
+
+    /// <summary>The connection's number in the watch tables; 0 before its first watch.</summary>
+    internal int WatcherNumber { get; set; }
 
     /// <summary>The memory of this connection's watches, if no other connection shared their paths.</summary>
     internal long WatchBytes { get; set; }
 
-    /// <summary>Watches on data and on children.</summary>
-    internal int WatchCount { get; set; }
+    /// <summary>Watches on data and on children. A closed connection has none, even if its rows remain.</summary>
+    internal int WatchCount => State == ClientState.Closed ? 0 : DataWatches.Count + ChildWatches.Count;
 
     /// <summary>A four-letter word that shows this number has this client's identities; 0 for none.</summary>
     internal long Pass { get; set; }
 
+    /// <summary>The connection gets no further event for the changes up to this number.</summary>
     internal long LastTrigger { get; set; }
 }
 

@@ -87,13 +87,15 @@ internal sealed class ClientService : ISessionEvents
     public bool LacksLease => State.Serves && _guard.HasLapsed;
 
     /// <summary>More can be done as soon as the client lane has room.</summary>
-    public bool HasMore => Pipeline.HasMore || _throttle.HasMore || Expiry.IsNextBatchDue;
+    public bool HasMore =>
+        Pipeline.HasMore || _throttle.HasMore || Expiry.IsNextBatchDue || Pipeline.Watches.Removal.IsPending;
 
     private Instant Now => State.Clock.Real;
 
     /// <summary>Counts the time since the last step for what waits, and closes what has waited too long.</summary>
     public void Advance(long passed)
     {
+        Pipeline.Watches.Removal.BeginStep();
         Pipeline.ContinueEvents();
         if (State.Mode == ServingMode.Closed)
             return;
@@ -233,12 +235,12 @@ internal sealed class ClientService : ISessionEvents
         }
     }
 
-    /// <summary>The connection has closed: removes its watches, keeps its session.</summary>
+    /// <summary>The connection has closed: ends its watches, keeps its session.</summary>
     public void Detach(Client client, CloseReason reason, long value = 0)
     {
         _outbox.OnClosing(client, reason, value);
         client.State = ClientState.Closed;
-        Pipeline.Watches.RemoveAll(client);
+        Pipeline.Watches.OnClosed(client);
         Pipeline.OnClosed(client);
         _throttle.OnClosed(client);
         if (client.Session is { } session && session.Client == client)
@@ -302,10 +304,15 @@ internal sealed class ClientService : ISessionEvents
     // A watch that the server dropped would leave its client waiting. A closed connection tells it.
     private void LimitWatches()
     {
-        if (Pipeline.Watches.Size == 0)
+        var watches = Pipeline.Watches;
+        if (watches.Size == 0)
             return;
+        if (watches.Removal.IsPending)
+            watches.Removal.Continue();
+
+        // The size falls only as rows are removed. Until then, it would close one watcher after another.
         var limit = _outbox.Memory.LimitOf(MemoryPart.Watches);
-        while (Pipeline.Watches.Size > limit && Pipeline.Watches.Largest is { } client)
+        while (watches.Size > limit && !watches.Removal.IsPending && watches.Largest is { } client)
             Disconnect(client, CloseReason.TooManyWatches, limit);
     }
 

@@ -178,10 +178,13 @@ internal sealed class RequestPipeline
             if (_state.Serves)
                 _outbox.Clients.Work.Add(Applier.Results.Count + Applier.Changes.All.Length);
 
-            // The reply to a change is sent at once, and must follow its client's events.
             var isAskedHere = _writes.TryPeek(out var write) && write.Became(Applier.Header);
-            var isAskedByWatcher = isAskedHere && write is { Client.WatchCount: > 0, Op: not OpCode.CloseSession };
-            Watches.Trigger(Applier.Changes, proposal.Zxid.Value, mayPause: _state.Serves && !isAskedByWatcher);
+            Watches.Trigger(Applier.Changes, proposal.Zxid.Value, mayPause: _state.Serves);
+
+            // The reply to a change is sent at once, and must follow its client's events.
+            if (_outbox.Clients.OwesEvents && isAskedHere
+                && write is { Client: { WatchCount: > 0 } watcher, Op: not OpCode.CloseSession })
+                Watches.TriggerAhead(Applier.Changes, proposal.Zxid.Value, watcher);
             _audit?.OnEphemeralsEnded(Applier.Header.ClientId, Applier.Changes);
             if (!digestMatches)
                 _digests.OnMismatch(proposal.Zxid, Now);

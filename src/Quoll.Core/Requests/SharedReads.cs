@@ -69,7 +69,7 @@ internal sealed class SharedReads(ClientLane ofPeer)
         _pathBytes = 0;
     }
 
-    /// <summary>The database is replaced: memory must not hold both.</summary>
+    /// <summary>The watches are replaced, and perhaps the database: memory must not hold the old ones.</summary>
     public void Forget()
     {
         (_watched, _reads) = (null, null);

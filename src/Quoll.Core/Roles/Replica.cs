@@ -162,8 +162,7 @@ internal sealed class Replica
         GiveUpHold(Fallback.HistoryReplaced);
         State.SetTerm(default, null);
         State.Proposals = new Proposals(state.LastZxid);
-        Service = new ClientService(state.Database, _context);
-        Shared.ForEach(reads => reads.Forget());
+        ReplaceService(state.Database);
         NewestSnapshot = state.Snapshot ?? NewestSnapshot;
         _strayWrites += Snapshots.Unwritten;
         Snapshots = new SnapshotWriter(Database, Outbox.Disk, _prng, state.Replayed);
@@ -284,7 +283,14 @@ internal sealed class Replica
         if (Service.Hold.ObjectionTo(term) is { } objection)
             GiveUpHold(objection);
         if (State.Mode == ServingMode.Closed)
-            Service = new ClientService(Database, _context);
+            ReplaceService(Database);
+    }
+
+    // The rows of watches that still await removal become garbage with the old service.
+    private void ReplaceService(Database database)
+    {
+        Service = new ClientService(database, _context);
+        Shared.ForEach(reads => reads.Forget());
     }
 
     private void BeginTerm(Term term, IChangeRoute route)
@@ -301,7 +307,7 @@ internal sealed class Replica
         _aloneSince = null;
         GiveUpHold(Fallback.Timeout);
         Database.Features = null;
-        Service = new ClientService(Database, _context);
+        ReplaceService(Database);
         Service.Expiry.BeginLearning();
         State.SetTerm(default, null);
         State.Enter(ServingMode.ReadOnly);

@@ -16,6 +16,7 @@ internal enum WatchModes
 /// <summary>
 /// The paths that each connection watches, and in which modes. The watches are rows of numbers, of 32 bytes each, and each path is stored
 /// once. Adding, removing and finding a watch take constant time; firing takes time in proportion to the watches that fire.
+/// The rows of a closed connection are abandoned: they take memory until they are removed, but are no watches.
 /// </summary>
 internal sealed class WatchTable : ISessionPaths
 {
@@ -28,25 +29,29 @@ internal sealed class WatchTable : ISessionPaths
     private readonly HashIndex _byPath;
     private readonly HashIndex _byPathAndClient;
     private readonly ulong _seed;
-    private readonly Func<int, Client> _clientAt;
+    private readonly WatcherNumbers _numbers;
     private readonly bool _isData;
     private readonly Dictionary<int, int> _recursiveByLength = [];
     private long _pathBytes;
+    private int _abandoned;
 
-    public WatchTable(ulong seed, bool isData, Func<int, Client> clientAt)
+    public WatchTable(ulong seed, bool isData, WatcherNumbers numbers)
     {
         _seed = seed;
         _isData = isData;
-        _clientAt = clientAt;
+        _numbers = numbers;
         _byPath = new HashIndex(new PathChains(this));
         _byPathAndClient = new HashIndex(new WatchChains(this));
     }
 
-    public int PathCount => _paths.Count;
+    /// <summary>The watched paths. While abandoned rows remain, this is an upper bound.</summary>
+    public int PathCount => Math.Min(_paths.Count, WatchCount);
 
-    public int WatchCount => _watches.Count;
+    public int WatchCount => _watches.Count - _abandoned;
 
-    public long Size => _pathBytes + ((long)RowBytes * (PathCount + WatchCount));
+    public int RowCount => _watches.Count;
+
+    public long Size => _pathBytes + ((long)RowBytes * (_paths.Count + RowCount));
 
     public int RecursiveCount { get; private set; }
 
@@ -56,15 +61,18 @@ internal sealed class WatchTable : ISessionPaths
 
     (long Session, byte[] Path)? ISessionPaths.At(int row) =>
         _watches.IsThere(row) && _watches[row] is { Path: > 0 } watch
-            ? (_clientAt(watch.Client).SessionId, LargeArray.Copy(NameOf(watch.Path)))
+        && _numbers.At(watch.Client) is { State: not ClientState.Closed } client
+            ? (client.SessionId, LargeArray.Copy(NameOf(watch.Path)))
             : null;
 
     public void Add(ReadOnlySpan<byte> path, Client client, WatchModes mode)
     {
+        if (client.WatcherNumber == 0)
+            _numbers.Assign(client);
         var at = FindPath(path);
         if (at == 0)
             at = AddPath(path);
-        var watch = FindWatch(at, client.Index);
+        var watch = FindWatch(at, client.WatcherNumber);
         if (watch == 0)
             watch = AddWatch(at, client);
         Change(watch, _watches[watch].Modes | mode);
@@ -74,7 +82,7 @@ internal sealed class WatchTable : ISessionPaths
     public bool Contains(ReadOnlySpan<byte> path, Client client, WatchModes mode = WatchModes.None)
     {
         var at = FindPath(path);
-        var watch = at == 0 ? 0 : FindWatch(at, client.Index);
+        var watch = at == 0 ? 0 : FindWatch(at, client.WatcherNumber);
         return watch != 0 && (mode == WatchModes.None || (_watches[watch].Modes & mode) != 0);
     }
 
@@ -82,7 +90,7 @@ internal sealed class WatchTable : ISessionPaths
     public bool Remove(ReadOnlySpan<byte> path, Client client, WatchModes mode = WatchModes.None)
     {
         var at = FindPath(path);
-        var watch = at == 0 ? 0 : FindWatch(at, client.Index);
+        var watch = at == 0 ? 0 : FindWatch(at, client.WatcherNumber);
         if (watch == 0)
             return false;
         var before = _watches[watch].Modes;
@@ -90,13 +98,18 @@ internal sealed class WatchTable : ISessionPaths
         return mode == WatchModes.None || (before & mode) != 0;
     }
 
-    public void RemoveAll(Client client)
+    /// <summary>A connection has just closed. Its rows stay for <see cref="RemoveRow"/>.</summary>
+    public void Abandon(Client client)
     {
-        while (Head(client) is > 0 and var watch)
-            Change(watch, WatchModes.None);
+        var rows = ChainOf(client).Count;
+        _abandoned += rows;
+        ClientCount -= rows > 0 ? 1 : 0;
     }
 
-    /// <summary>Adds the indexes of the connections that watch this path, and uses up one-shot watches.</summary>
+    /// <summary>Removes one row of a connection that has some.</summary>
+    public void RemoveRow(Client client) => Change(ChainOf(client).First, WatchModes.None);
+
+    /// <summary>Adds the numbers of the connections with a row for this path, and uses up one-shot watches.</summary>
     public void Fire(ReadOnlySpan<byte> path, List<int> fired)
     {
         var at = FindPath(path);
@@ -110,13 +123,22 @@ internal sealed class WatchTable : ISessionPaths
         }
     }
 
+    /// <summary>The same for one connection.</summary>
+    public void Fire(ReadOnlySpan<byte> path, List<int> fired, Client client)
+    {
+        if (!Contains(path, client))
+            return;
+        fired.Add(client.WatcherNumber);
+        Remove(path, client, WatchModes.Standard);
+    }
+
     /// <summary>
     /// True if a path of this length has a recursive watch. A deep path has thousands of ancestors: their lengths rule most of them out
     /// without a lookup.
     /// </summary>
     public bool HasRecursiveOfLength(int length) => _recursiveByLength.ContainsKey(length);
 
-    /// <summary>Adds the indexes of those that have a recursive watch on this ancestor of a changed path.</summary>
+    /// <summary>Adds the numbers of those that have a recursive watch on this ancestor of a changed path.</summary>
     public void FireRecursive(ReadOnlySpan<byte> ancestor, List<int> fired)
     {
         var at = FindPath(ancestor);
@@ -130,7 +152,9 @@ internal sealed class WatchTable : ISessionPaths
     /// <summary>Visits each watched path of a connection.</summary>
     public void ForEachPath(Client client, Action<byte[]> visit)
     {
-        for (var watch = Head(client); watch != 0; watch = _watches[watch].NextOfClient)
+        if (client.State == ClientState.Closed)
+            return;
+        for (var watch = ChainOf(client).First; watch != 0; watch = _watches[watch].NextOfClient)
             visit(NameOf(_watches[watch].Path).ToArray());
     }
 
@@ -172,20 +196,19 @@ internal sealed class WatchTable : ISessionPaths
         var watch = _watches.Allocate();
         ref var entry = ref _watches[watch];
         entry.Path = path;
-        entry.Client = client.Index;
+        entry.Client = client.WatcherNumber;
         entry.NextOfPath = _paths[path].First;
         if (entry.NextOfPath != 0)
             _watches[entry.NextOfPath].PreviousOfPath = watch;
         _paths[path].First = watch;
-        ref var head = ref Head(client);
-        if (head == 0)
+        ref var chain = ref ChainOf(client);
+        if (chain.Count++ == 0)
             ClientCount++;
-        entry.NextOfClient = head;
-        if (head != 0)
-            _watches[head].PreviousOfClient = watch;
-        head = watch;
+        else
+            _watches[chain.First].PreviousOfClient = watch;
+        entry.NextOfClient = chain.First;
+        chain.First = watch;
         _byPathAndClient.Add(watch);
-        client.WatchCount++;
         client.WatchBytes += RowBytes + _paths[path].Length;
         return watch;
     }
@@ -223,17 +246,19 @@ internal sealed class WatchTable : ISessionPaths
             _paths[entry.Path].First = entry.NextOfPath;
         if (entry.NextOfPath != 0)
             _watches[entry.NextOfPath].PreviousOfPath = entry.PreviousOfPath;
-        var client = _clientAt(entry.Client);
-        client.WatchCount--;
+        var client = _numbers.At(entry.Client);
         client.WatchBytes -= RowBytes + _paths[entry.Path].Length;
-        ref var head = ref Head(client);
+        ref var chain = ref ChainOf(client);
+        chain.Count--;
         if (entry.PreviousOfClient != 0)
             _watches[entry.PreviousOfClient].NextOfClient = entry.NextOfClient;
         else
-            head = entry.NextOfClient;
+            chain.First = entry.NextOfClient;
         if (entry.NextOfClient != 0)
             _watches[entry.NextOfClient].PreviousOfClient = entry.PreviousOfClient;
-        if (head == 0)
+        if (client.State == ClientState.Closed)
+            _abandoned--;
+        else if (chain.Count == 0)
             ClientCount--;
         _watches.Free(watch);
         if (_paths[entry.Path].First == 0)
@@ -251,7 +276,8 @@ internal sealed class WatchTable : ISessionPaths
 
     private ReadOnlySpan<byte> NameOf(int path) => _names.Span(_paths[path].Name, _paths[path].Length);
 
-    private ref int Head(Client client) => ref _isData ? ref client.FirstDataWatch : ref client.FirstChildWatch;
+    private ref (int First, int Count) ChainOf(Client client) =>
+        ref _isData ? ref client.DataWatches : ref client.ChildWatches;
 
     private uint HashOf(int path, int client) => HashIndex.Hash(_seed ^ (uint)client, path, default);
 

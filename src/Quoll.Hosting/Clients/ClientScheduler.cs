@@ -11,23 +11,15 @@ namespace Quoll.Hosting.Clients;
 /// </summary>
 internal sealed class ClientScheduler
 {
-    /// <summary>
-    /// After removing so many watches of closed connections, a turn leaves other such connections to the next. A
-    /// million watches take about a second, in which a leader would lose its followers.
-    /// </summary>
-    private const int WatchesAtOnce = 10_000;
-
     private readonly LargeRequests _large;
     private readonly QuorumPeer _peer;
     private readonly ClientLane _lane;
     private readonly Queue<ClientChannel> _refused = [];   // by the peer, in an earlier turn
     private readonly Queue<ClientChannel> _ready = [];
-    private readonly Queue<ClientChannel> _closed = [];   // and not yet reported to the peer
     private readonly PriorityQueue<ClientChannel, long> _paused = new();
     private readonly List<ClientChannel> _touched = [];
     private long _turn = 1;
     private long _resumesBelow;   // reads wait until fewer bytes of replies do
-    private long _removedWatches;   // in this turn
     private bool _peerHasMore;
     private Instant _now;
 
@@ -50,7 +42,7 @@ internal sealed class ClientScheduler
     public ClientDeadlines Deadlines { get; }
 
     /// <summary>The host must run another turn, even without an input. Any thread may ask.</summary>
-    public bool HasMore => _peerHasMore || _ready.Count + _touched.Count + _closed.Count > 0
+    public bool HasMore => _peerHasMore || _ready.Count + _touched.Count > 0
         || Memory.Bytes < Volatile.Read(ref _resumesBelow);
 
     /// <summary>The host must run a turn at this time, when a pause for the rate limit ends.</summary>
@@ -62,8 +54,6 @@ internal sealed class ClientScheduler
         (_now, _peerHasMore, _lane.Budget.Held) = (now, false, Memory.Bytes);
         _peer.Outbox.Memory.Report(MemoryPart.Received, Received.Bytes + Received.RecordBytes);
         _peer.Advance(now, wallClock);
-        for (_removedWatches = 0; _removedWatches < WatchesAtOnce && _closed.Count > 0;)
-            Take(_closed.Dequeue(), ChannelEvent.Closed);
         while (NextTurn <= now)
             Wake(_paused.Dequeue());
     }
@@ -92,11 +82,7 @@ internal sealed class ClientScheduler
                 if (channel.Awaits is Awaiting.Bytes or Awaiting.Reader)
                     Enqueue(channel);
                 return;
-            case ChannelEvent.Closed when _removedWatches >= WatchesAtOnce && channel.Client!.WatchCount > 0:
-                _closed.Enqueue(channel);
-                return;
             case ChannelEvent.Closed:
-                _removedWatches += channel.Client!.WatchCount;
                 Deadlines.OnClosed(channel);
                 if (channel.Aborted is var (reason, bytes))
                     _peer.Outbox.OnClosing(channel.Client!, reason, bytes);

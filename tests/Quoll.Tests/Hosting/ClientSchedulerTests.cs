@@ -1,4 +1,5 @@
 using Quoll.Core;
+using Quoll.Core.Watches;
 using Quoll.Hosting.Clients;
 using Quoll.Protocol;
 using static Quoll.Tests.Hosting.ScheduledServer;
@@ -41,20 +42,22 @@ public sealed class ClientSchedulerTests
     }
 
     [Fact]
-    public void Connections_with_many_watches_that_close_together_are_removed_in_separate_turns()
+    public void The_watches_of_closed_connections_are_removed_in_further_turns_without_any_input()
     {
         const int Watches = 10_000;
         var server = new ScheduledServer(new MemoryLimits());
         var clients = server.Connect(3);
         foreach (var client in clients)
             client.Send(Enumerable.Range(0, Watches).Select(each => Ask.Exists($"/{each}", watch: true)));
+        var turns = 0;
+        server.BetweenTurns = () => turns++;
 
         clients.ForEach(client => client.Report(ChannelEvent.Closed));
 
-        Assert.Equal([0, Watches, Watches], clients.Select(client => client.Client!.WatchCount));
         server.Run();
+        Assert.InRange(turns, (3 * Watches / WatchRemoval.RowsInStep) - 1, 20);
         Assert.All(clients, client => Assert.Equal(ChannelState.Released, client.State));
-        Assert.All(clients, client => Assert.Equal(0, client.Client!.WatchCount));
+        Assert.Equal(0, server.Peer.Introspection.WatchBytes);
     }
 
     [Fact]
@@ -244,7 +247,7 @@ public sealed class ClientSchedulerTests
         var heard = (writerWatches ? writer : watchers[0]).Read();
         Assert.Equal(paths, heard[..^1].Select(PathOf));
         Assert.Equal((1, ErrorCode.Ok), (heard[^1].Xid, heard[^1].Error));
-        Assert.Equal(writerWatches, _server.MostWork > 2 * StepWork.Limit);
+        Assert.InRange(_server.MostWork, 1, 2 * StepWork.Limit);
     }
 
     private static string PathOf(Reply watched) => new BytesReader(watched.Body[(2 * sizeof(int))..]).String();

@@ -6,6 +6,7 @@ using Quoll.Core.Watches;
 namespace Quoll.Tests.Core.Watches;
 
 using Client = Quoll.Core.Requests.Client;
+using ClientState = Quoll.Core.Requests.ClientState;
 
 public sealed class WatchTableModelTests
 {
@@ -14,12 +15,14 @@ public sealed class WatchTableModelTests
     private readonly Prng _prng = new(17);
     private readonly ClientRegistry _registry = new();
     private readonly List<Client> _clients = [];
+    private readonly WatcherNumbers _numbers = new();
+    private readonly List<Client> _closed = [];
     private readonly WatchTable _table;
     private readonly Dictionary<(string Path, Client Client), WatchModes> _model = [];
 
     public WatchTableModelTests()
     {
-        _table = new WatchTable(5, isData: true, _registry.At);
+        _table = new WatchTable(5, isData: true, _numbers);
         for (var i = 0; i < Clients; i++)
             _clients.Add(_registry.Add("127.0.0.1", null, 0));
     }
@@ -34,9 +37,10 @@ public sealed class WatchTableModelTests
                 Compare();
         }
 
-        foreach (var client in _clients)
-            _table.RemoveAll(client);
-        Assert.Equal((0, 0, 0, 0), (_table.WatchCount, _table.PathCount, _table.ClientCount, _table.RecursiveCount));
+        foreach (var client in _clients.ToList())
+            Replace(client);
+        Compare();
+        Assert.Equal(0, _table.Size);
     }
 
     private void Step()
@@ -58,6 +62,9 @@ public sealed class WatchTableModelTests
             case < 15:
                 Assert.Equal(_model.Remove(key), _table.Remove(Utf8(path), client));
                 break;
+            case < 16:
+                RemoveRows(10);
+                break;
             case < 18:
                 Fire(path);
                 break;
@@ -75,7 +82,7 @@ public sealed class WatchTableModelTests
         var fired = new List<int>();
         _table.Fire(Utf8(path), fired);
         var expected = _model.Keys.Where(key => key.Path == path).ToList();
-        Assert.Equal(expected.Select(key => key.Client.Index).Order(), fired.Order());
+        Assert.Equal(expected.Select(key => key.Client.WatcherNumber).Order(), OpenOf(fired));
         foreach (var key in expected)
             SetModel(key, _model[key] & ~WatchModes.Standard);
     }
@@ -85,14 +92,35 @@ public sealed class WatchTableModelTests
         var fired = new List<int>();
         _table.FireRecursive(Utf8(path), fired);
         var expected = _model.Where(pair => pair.Key.Path == path && (pair.Value & WatchModes.PersistentRecursive) != 0).ToList();
-        Assert.Equal(expected.Select(pair => pair.Key.Client.Index).Order(), fired.Order());
+        Assert.Equal(expected.Select(pair => pair.Key.Client.WatcherNumber).Order(), OpenOf(fired));
         Assert.True(expected.Count == 0 || _table.HasRecursiveOfLength(path.Length));
     }
 
-    // Closes a connection, and opens another one that reuses its number.
+    private IEnumerable<int> OpenOf(List<int> fired) =>
+        fired.Where(number => _numbers.At(number).State != ClientState.Closed).Order();
+
+    private void RemoveRows(int most)
+    {
+        for (; most > 0 && _closed is [var client, ..]; most--)
+        {
+            if (client.DataWatches.Count > 0)
+            {
+                _table.RemoveRow(client);
+                continue;
+            }
+
+            _numbers.Release(client);
+            _closed.RemoveAt(0);
+        }
+    }
+
+    // Closes a connection, and opens another one that reuses its index.
     private void Replace(Client client)
     {
-        _table.RemoveAll(client);
+        client.State = ClientState.Closed;
+        _table.Abandon(client);
+        if (client.WatcherNumber != 0)
+            _closed.Add(client);
         foreach (var key in _model.Keys.Where(key => key.Client == client).ToList())
             _model.Remove(key);
         _registry.Remove(client);
@@ -102,8 +130,10 @@ public sealed class WatchTableModelTests
     private void Compare()
     {
         Assert.Equal(_model.Count, _table.WatchCount);
-        Assert.Equal(_model.Keys.Select(key => key.Path).Distinct().Count(), _table.PathCount);
         Assert.Equal(_model.Keys.Select(key => key.Client).Distinct().Count(), _table.ClientCount);
+        RemoveRows(int.MaxValue);
+        Assert.Equal(_model.Count, _table.WatchCount);
+        Assert.Equal(_model.Keys.Select(key => key.Path).Distinct().Count(), _table.PathCount);
         Assert.Equal(_model.Values.Count(modes => (modes & WatchModes.PersistentRecursive) != 0), _table.RecursiveCount);
         foreach (var ((path, client), modes) in _model)
         {
