@@ -22,6 +22,8 @@ internal sealed class SnapshotWriter
     private readonly Database _database;
     private readonly DiskLane _disk;
     private readonly Prng _prng;
+    private readonly LaneBuffer _aclSlice = new();
+    private Queue<(long Key, AclList List)>? _acls;   // as at the beginning; null once all are written
     private Zxid _zxid;
     private ulong _digest;
     private int _count;
@@ -96,16 +98,15 @@ internal sealed class SnapshotWriter
             writer.WriteInt(timeout);
         }
 
-        var lists = _database.Tree.Acls.All().ToList();
-        writer.WriteInt(lists.Count);
-        foreach (var (key, list) in lists)
-        {
-            writer.WriteLong(key);
-            writer.Write(list.Vector);
-        }
-
-        writer.Commit();
-        Continue();
+        _acls = new Queue<(long, AclList)>(_database.Tree.Acls.Count);
+        foreach (var entry in _database.Tree.Acls.All())
+            _acls.Enqueue(entry);
+        writer.WriteInt(_acls.Count);
+        WriteAcls(ref writer, _acls);
+        if (_acls is null)
+            Continue();
+        else
+            _database.Tree.Snapshot.TakeSlices().ForEach(Add);
     }
 
     /// <summary>The disk has written bytes; once it has written all, the next slice follows.</summary>
@@ -117,8 +118,31 @@ internal sealed class SnapshotWriter
             Continue();
     }
 
+    private void WriteAcls(ref JuteWriter writer, Queue<(long Key, AclList List)> lists)
+    {
+        for (var end = writer.Written + SliceSize; writer.Written < end && lists.TryDequeue(out var next);)
+        {
+            writer.WriteLong(next.Key);
+            writer.Write(next.List.Vector);
+        }
+
+        writer.Commit();
+        if (lists.Count == 0)
+            _acls = null;
+    }
+
     private void Continue()
     {
+        // The file has the ACLs before the znodes, so those that change meanwhile wait in the cursor's buffers.
+        if (_acls is not null)
+        {
+            _aclSlice.Clear();
+            var aclWriter = new JuteWriter(_aclSlice);
+            WriteAcls(ref aclWriter, _acls);
+            Add(_aclSlice.WrittenMemory);
+            return;
+        }
+
         var cursor = _database.Tree.Snapshot;
         var done = cursor.Walk(SliceSize);
         foreach (var slice in cursor.TakeSlices())

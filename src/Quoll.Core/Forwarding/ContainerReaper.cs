@@ -13,17 +13,21 @@ internal sealed class ContainerReaper(Database database, LeaderRoute route)
     private readonly Queue<byte[]> _candidates = new();
     private Instant? _nextCheck;
     private Instant _nextRemoval;
+    private Search _search;
 
     public void Advance(Instant now, long wallClock)
     {
         var options = database.Options;
         _nextCheck ??= now + options.ContainerCheckInterval;
-        if (now >= _nextCheck && _candidates.Count == 0)
+        if (now >= _nextCheck && _search == Search.Done && _candidates.Count == 0)
         {
             _nextCheck = now + options.ContainerCheckInterval;
-            Collect(wallClock);
+            (_search, database.Tree.Owned.Cursor) = (Search.Containers, database.Tree.Owned.FirstContainer);
             _nextRemoval = now;
         }
+
+        if (_search != Search.Done && _candidates.Count == 0)
+            Collect(wallClock);
 
         // While the disk is full, no time for deletions is saved up.
         if (now - _nextRemoval > MaxStepMs)
@@ -38,25 +42,46 @@ internal sealed class ContainerReaper(Database database, LeaderRoute route)
         }
     }
 
+    // Searches as many znodes as one step may: a million take a third of a second.
     private void Collect(long wallClock)
     {
-        var tree = database.Tree;
-        var neverUsed = database.Options.ContainerMaxNeverUsed;
-        for (var node = tree.Owned.FirstContainer; node != 0; node = tree.BranchOf(node).NextOwned)
+        var (tree, owned, work) = (database.Tree, database.Tree.Owned, new StepWork());
+        while (_search != Search.Done && !work.IsAtLimit)
         {
-            ref var branch = ref tree.BranchOf(node);
-            var idle = branch.ChildCount == 0
-                && (branch.Cversion > 0 || (neverUsed > 0 && wallClock - tree[node].Mtime > neverUsed));
-            if (idle)
-                _candidates.Enqueue(tree.PathOf(node).ToArray());
-        }
+            var node = owned.Cursor;
+            if (node == 0)
+            {
+                _search = _search == Search.Containers ? Search.Ttl : Search.Done;
+                owned.Cursor = _search == Search.Ttl ? owned.FirstTtl : 0;
+                continue;
+            }
 
-        for (var node = tree.Owned.FirstTtl; node != 0; node = tree.BranchOf(node).NextOwned)
-        {
-            ref var branch = ref tree.BranchOf(node);
-            var ttl = tree.OwnerTypes.TtlOf(branch.EphemeralOwner);
-            if (branch.ChildCount == 0 && ttl > 0 && wallClock - tree[node].Mtime > ttl)
-                _candidates.Enqueue(tree.PathOf(node).ToArray());
+            owned.Cursor = tree.BranchOf(node).NextOwned;
+            work.Add(1);
+            if (!IsDue(node, wallClock))
+                continue;
+            var path = tree.PathOf(node);
+            _candidates.Enqueue(path.ToArray());
+            work.AddPaths(path.Length);
         }
+    }
+
+    private bool IsDue(int node, long wallClock)
+    {
+        var (tree, neverUsed) = (database.Tree, database.Options.ContainerMaxNeverUsed);
+        ref var branch = ref tree.BranchOf(node);
+        if (branch.ChildCount > 0)
+            return false;
+        var age = wallClock - tree[node].Mtime;
+        return _search == Search.Containers
+            ? branch.Cversion > 0 || (neverUsed > 0 && age > neverUsed)
+            : tree.OwnerTypes.TtlOf(branch.EphemeralOwner) is > 0 and var ttl && age > ttl;
+    }
+
+    private enum Search
+    {
+        Done,
+        Containers,
+        Ttl,
     }
 }

@@ -71,6 +71,9 @@ internal sealed class AclTable
     /// <summary>The bytes of all lists.</summary>
     public long Size { get; private set; }
 
+    /// <summary>The number of lists in <see cref="All"/>.</summary>
+    public int Count => _lists.Count;
+
     public AclList this[int id] => _lists[id]!;
 
     /// <summary>Returns the id of an encoded list, which is added if it is new. The caller then takes a reference.</summary>

@@ -296,7 +296,7 @@ internal sealed class DataTree : IHashChains
         ZnodeBytes -= SizeOf(node, path);
         if (z.Branch != 0)
         {
-            Owned.Remove(ref _branches[z.Branch]);
+            Owned.Remove(node, ref _branches[z.Branch]);
             _branches.Free(z.Branch);
         }
 

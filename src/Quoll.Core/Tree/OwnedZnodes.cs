@@ -26,6 +26,9 @@ internal sealed class OwnedZnodes(DataTree tree, EphemeralOwner types) : ISessio
 
     public int FirstTtl => _groups.GetValueOrDefault(TtlGroup).First;
 
+    /// <summary>The next znode of a walk that takes several steps. A deletion moves it along the chain.</summary>
+    public int Cursor { get; set; }
+
     int ISessionPaths.End => EphemeralCount > 0 ? tree.End : 0;
 
     (long Session, byte[] Path)? ISessionPaths.At(int row)
@@ -48,11 +51,13 @@ internal sealed class OwnedZnodes(DataTree tree, EphemeralOwner types) : ISessio
         Count(key, 1);
     }
 
-    public void Remove(ref Branch branch)
+    public void Remove(int node, ref Branch branch)
     {
         var key = GroupOf(branch.EphemeralOwner);
         if (key == 0)
             return;
+        if (Cursor == node)
+            Cursor = branch.NextOwned;
         var (first, count) = _groups[key];
         if (branch.PreviousOwned != 0)
             tree.BranchOf(branch.PreviousOwned).NextOwned = branch.NextOwned;

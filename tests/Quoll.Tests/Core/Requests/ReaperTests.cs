@@ -105,6 +105,26 @@ public sealed class ReaperTests
         Assert.Equal(left - 5, driver.Peer.Introspection.ZnodeCount);
     }
 
+    [Fact]
+    public void A_long_search_takes_several_steps_and_goes_on_when_its_next_znode_is_deleted()
+    {
+        // The search begins with the newest znode.
+        _client.Do(Ask.CreateTtl("/expired", 1));
+        _client.Do(Ask.CreateTtl("/next", 1));
+        foreach (var batch in Enumerable.Range(0, StepWork.Limit).Chunk(4_096))
+            _client.Do(Ask.Multi([.. batch.Select(number => Ask.CreateTtl($"/{number}", 1_000_000))]));
+        PassAndPing(60_000);
+        _driver.Jump(250);
+        _driver.SyncAll();
+
+        _client.Do(Ask.Delete("/next"));
+        Assert.True(_client.Sees("/expired"));
+        PassAndPing(1_000);
+
+        Assert.False(_client.Sees("/expired"));
+        Assert.Equal(5 + StepWork.Limit, _driver.Peer.Introspection.ZnodeCount);
+    }
+
     private void PassAndPing(int milliseconds)
     {
         for (var left = milliseconds; left > 0; left -= 5_000)

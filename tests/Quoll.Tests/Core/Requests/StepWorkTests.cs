@@ -1,4 +1,6 @@
+using System.Text;
 using Quoll.Core;
+using Quoll.Core.Tree;
 using Quoll.Protocol;
 using Quoll.Protocol.Records;
 using Quoll.Tests.Core.Zab;
@@ -112,6 +114,43 @@ public sealed class StepWorkTests
         Assert.False(about.Knows([new("digest", "stranger:x")], ref second));
 
         static AclLine AclOf(string user) => new((int)Permissions.All, "digest", $"{user}:x");
+    }
+
+    [Fact]
+    public void A_snapshot_writes_its_ACLs_in_slices_while_they_change()
+    {
+        using var server = new SteppedServer(new PeerOptions());
+        var client = server.Client();
+        server.RunDisk();
+        foreach (var batch in Paths.Chunk(500))
+            client.Do(Ask.Multi([.. batch.Select(path => Ask.Create(path[2..], acl: AclsOf(path)))]));
+        var zxid = server.Peer.LastProcessed;
+        server.SnapshotsWait = true;
+
+        server.Do(peer =>
+        {
+            peer.BeginSnapshot();
+            Assert.InRange(peer.Outbox.Disk.Effects.Sum(effect => effect.Bytes.Length), 1, 300_000);
+        });
+
+        // The new list takes the key of the deleted one, which the snapshot has not written yet.
+        client.Send(Ask.Delete(Paths[^1][2..]));
+        client.Send(Ask.Create("/new", acl: AclsOf("new")));
+        Assert.Equal([ErrorCode.Ok, ErrorCode.Ok], client.Replies.Select(reply => reply.Error));
+        server.SnapshotsWait = false;
+        server.RunDisk();
+
+        var (reloaded, tree) = (server.Reloaded(), server.Peer.Introspection.Tree);
+        Assert.Equal(zxid, reloaded.Snapshot);
+        Assert.Equal(tree.Digest, reloaded.Database.Tree.Digest);
+        foreach (var path in Paths[..^1])
+            Assert.Equal(UserOf(tree, path[2..]), UserOf(reloaded.Database.Tree, path[2..]));
+
+        static AclLine[] AclsOf(string user) =>
+            [new((int)Permissions.All, "digest", $"{user}:".PadRight(500, 'x')), AclLine.Open];
+
+        static string? UserOf(DataTree tree, string path) =>
+            tree.Acls[tree[tree.Find(Encoding.UTF8.GetBytes(path))].Acl].Entries[0].Name;
     }
 
     private static byte[] Frame(Ask ask) => new Bytes().Int(100).Int((int)ask.Op).Raw(ask.Body).ToArray();
