@@ -17,6 +17,7 @@ static const char usage[] =
     "Prints one line of key=value pairs. CPU time and memory are those of the process PID.\n"
     "  ready -p PATH -b NANOSECONDS        the time until PATH exists, since NANOSECONDS of the wall clock\n"
     "  watch -c SESSIONS -n PATHS          every session watches every path\n"
+    "  leak -c SESSIONS -n PATHS           every session watches missing paths of its own, until it is killed\n"
     "  idle -c SESSIONS -t SECONDS         sessions that only ping, every third of their timeout\n";
 
 enum { PATH_SIZE = 160, EVENTS_AT_A_TIME = 256 };
@@ -31,6 +32,7 @@ static long started_at_nanoseconds;
 static const char *given_path = "/";
 
 static long errors;
+static int expected_error = NODE_EXISTS;
 
 /* ---- Sessions and requests ---- */
 
@@ -62,7 +64,7 @@ static int receive_replies(Connection *session) {
     const uint8_t *frame;
     while ((frame = next_frame(session)) != NULL) {
         replies++;
-        if (error_of(frame) != 0 && error_of(frame) != NODE_EXISTS)
+        if (error_of(frame) != 0 && error_of(frame) != expected_error)
             errors++;
     }
     return replies;
@@ -83,13 +85,14 @@ typedef struct {
     Connection *sessions;
     int session_count;
     const char *root;
-    long each; /* requests of a session */
+    long each;   /* requests of a session */
+    long stride; /* the distance between the paths of two sessions; 0 if all use the same */
 } Batch;
 
 /* A read sets a watch. */
 static void add_request(const Batch *batch, enum Operation operation, int session, long index) {
     char path[PATH_SIZE];
-    snprintf(path, sizeof path, "%s/n%07ld", batch->root, index);
+    snprintf(path, sizeof path, "%s/n%07ld", batch->root, session * batch->stride + index);
     if (operation == CREATE)
         add_create(&batch->sessions[session], path, 0, PERSISTENT);
     else
@@ -172,6 +175,18 @@ static void measure_watches(void) {
     create_with_children(&sessions[0], reads.root);
     run_batch(reads, EXISTS);
     printf("op=watch watches=%ld rss_kb=%ld\n", session_count * count, resident_kilobytes_of(server_pid));
+}
+
+/* ---- leak ---- */
+
+static void leak_watches(void) {
+    Batch reads = {.session_count = session_count, .root = "/results/of/requests", .each = count, .stride = count};
+    reads.sessions = open_sessions(session_count);
+    expected_error = NO_NODE;
+    run_batch(reads, EXISTS);
+    printf("op=leak watches=%ld\n", session_count * count);
+    fflush(stdout);
+    pause();
 }
 
 /* ---- idle ---- */
@@ -280,6 +295,8 @@ int main(int argument_count, char **arguments) {
         measure_start();
     else if (strcmp(command, "watch") == 0)
         measure_watches();
+    else if (strcmp(command, "leak") == 0)
+        leak_watches();
     else if (strcmp(command, "idle") == 0)
         measure_idle_sessions();
     else

@@ -14,6 +14,8 @@ if (args is ["client", ..])
     return await ClientLoad.RunAsync(args[1..]);
 if (args is ["churn"])
     return TreeChurn.Run();
+if (args is ["steps", ..])
+    return LongSteps.Run(entries: args is [_, "--quick"] ? 10_000 : 1_000_000);
 
 // Short runs, so that all benchmarks take a few minutes. They compare one part before and after a change, not the last percent.
 var job = new Job("Short")

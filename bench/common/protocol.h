@@ -24,7 +24,7 @@ enum Operation {
 
 enum CreateMode { PERSISTENT = 0, EPHEMERAL = 1, EPHEMERAL_SEQUENTIAL = 3 };
 enum { WATCH_EVENT_XID = -1, PING_XID = -2 };
-enum { NODE_EXISTS = -110 };
+enum { NO_NODE = -101, NODE_EXISTS = -110 };
 enum { INT_SIZE = 4, PASSWORD_SIZE = 16, STAT_SIZE = 68 };
 
 /* A request begins with its xid and operation; a reply with its xid, zxid and error. */

@@ -13,9 +13,9 @@ internal sealed class WarmPeer
 {
     private long _now = 1_000_000;
 
-    public WarmPeer()
+    public WarmPeer(PeerOptions? options = null)
     {
-        var options = new PeerOptions { SnapCount = int.MaxValue, SnapSizeLimit = 0 };
+        options = (options ?? new PeerOptions()) with { SnapCount = int.MaxValue, SnapSizeLimit = 0 };
         Peer = new QuorumPeer(options, new RecoveredState(options), new Instant(_now), 1_700_000_000_000);
     }
 
@@ -26,6 +26,9 @@ internal sealed class WarmPeer
 
     /// <summary>The size of all replies and events in bytes.</summary>
     public long SentBytes { get; private set; }
+
+    /// <summary>Runs after each step of the peer.</summary>
+    public Action? AfterStep { get; set; }
 
     public static byte[] Frame(Ask ask, int xid = 1) => new Bytes().Int(xid).Int((int)ask.Op).Raw(ask.Body).ToArray();
 
@@ -59,6 +62,7 @@ internal sealed class WarmPeer
         var outbox = Peer.Outbox;
         do
         {
+            AfterStep?.Invoke();
             foreach (ref readonly var effect in CollectionsMarshal.AsSpan(outbox.Clients.Effects))
             {
                 Sent++;
