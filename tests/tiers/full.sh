@@ -61,47 +61,36 @@ begin_build() {
   preparations+=($!)
 }
 
-# Usage: run_interop TIER [OPTION...]
-run_interop() {
-  if [ "$(uname)" != Linux ]; then
-    leave_out "the tests of Quoll.Interop in the tier $1" "  because they need Linux"
-    return
-  fi
-
-  [ ${#preparations[@]} -eq 0 ] || wait "${preparations[@]}"
-  preparations=()
-  run_part "$1-interop" as_batch 0 test_project Quoll.Interop --filter-trait "tier=$1" --filter-not-trait runs=alone \
-    "${@:2}"
-
-  [ "$1" != server ] || return 0
-
-  # These tests measure times, so their threads must run as soon as they wake.
-  wait
-  run_part "$1-alone" test_project Quoll.Interop --filter-query "/[(tier=$1)&(runs=alone)]"
+# Usage: await_jobs PID...
+# A part records its own failure, unless its job ends before it can, for example because it is killed.
+await_jobs() {
+  local job
+  for job; do
+    wait "$job" || record_failure "a job in the background ended with exit code $?, so a part may be incomplete"
+  done
 }
 
-test_server() {
-  run_part server-unit as_batch 5 test_project Quoll.Tests --filter-not-trait tier=extended &
-  run_interop server
-}
-
-# Many of these tests start .NET programs. More of them at once save little time.
-test_features() {
-  run_part features-unit as_batch 5 test_project Quoll.Integrations.Tests &
-  run_interop features --max-threads 6
-}
-
-test_extended() {
-  run_part extended-unit as_batch 5 test_project Quoll.Tests --filter-trait tier=extended &
-  run_interop extended --max-threads 6
-}
-
-# Real servers leave the processors idle while they wait for a timeout, so each tier's unit tests run beside them.
+# Usage: run_tier NAME THREADS UNIT_PROJECT [FILTER...]
+# Real servers leave the processors idle while they wait for a timeout, so the tier's unit tests run beside them.
 run_tier() {
   is_given "$1" || return 0
-  local start=$SECONDS
-  "test_$1"
-  wait
+  local start=$SECONDS unit
+  run_part "$1-unit" as_batch 5 test_project "${@:3}" &
+  unit=$!
+  await_jobs ${preparations[@]+"${preparations[@]}"}
+  preparations=()
+  if [ "$(uname)" = Linux ]; then
+    run_part "$1-interop" as_batch 0 test_project Quoll.Interop --max-threads "$2" --filter-trait "tier=$1" \
+      --filter-not-trait runs=alone
+  else
+    leave_out "the tests of Quoll.Interop in the tier $1" "  because they need Linux"
+  fi
+  await_jobs "$unit"
+
+  # These tests measure times, so their threads must run as soon as they wake.
+  if [ "$(uname)" = Linux ] && [ "$1" != server ]; then
+    run_part "$1-alone" test_project Quoll.Interop --filter-query "/[(tier=$1)&(runs=alone)]"
+  fi
   record_time "the tier $1" $((SECONDS - start)) "$1-*"
 }
 
@@ -121,7 +110,9 @@ elif is_given server; then
   begin_installation "${server_packages[@]}"
 fi
 if ! is_given --no-build && [ "$arguments" != lint ]; then begin_build; fi
-run_tier server
+run_tier server 7 Quoll.Tests --filter-not-trait tier=extended
 if is_given lint; then run_lint; fi
-run_tier features
-run_tier extended
+
+# Many of these tests start .NET programs. More of them at once save little time.
+run_tier features 6 Quoll.Integrations.Tests
+run_tier extended 6 Quoll.Tests --filter-trait tier=extended

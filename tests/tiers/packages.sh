@@ -89,10 +89,11 @@ install() {
   command=(setsid --fork --wait env NEEDRESTART_SUSPEND=1 "${command[@]}")
 
   # Parts and runs beside each other take turns, because apt-get fails if another one is running.
-  command=(flock "$PWD/tests/tiers" "${command[@]}")
+  local in_turn=(as_root flock "$PWD/tests/tiers")
+  command=("${in_turn[@]}" "${command[@]}")
 
   # The lists of packages may be absent or too old to find the files that they name.
-  if ! { as_root "${command[@]}" || { as_root apt-get update --quiet && as_root "${command[@]}"; }; } \
+  if ! { "${command[@]}" || { "${in_turn[@]}" apt-get update --quiet && "${command[@]}"; }; } \
     < /dev/null > "$logs/apt" 2>&1; then
     leave_out "the installation of ${missing% }" "  because apt-get failed: $(tail -n 1 "$logs/apt")"
   fi

@@ -86,6 +86,25 @@ public sealed class SlowConnectionTests
         Assert.InRange(clock.ElapsedMilliseconds, SessionlessMs - 100, long.MaxValue);
     }
 
+    [Theory, EachTransport]
+    public async Task A_client_that_only_pings_outlives_a_silent_one_with_the_same_timeout(Transport transport)
+    {
+        await using var server = await transport.StartAsync("tickTime=250", Timeouts.LongSessions);
+        using var witness = await Witness.OpenAsync(server);
+        using var pings = await RawClient.OpenAsync(server.Port, timeout: 6000);
+        Assert.Equal(ErrorCode.Ok, (await pings.CreateAsync("/stays", [], flags: 1)).Error);
+        using var silent = await RawClient.OpenAsync(server.Port, timeout: 6000);
+        Assert.Equal(ErrorCode.Ok, (await silent.CreateAsync("/goes", [], flags: 1)).Error);
+
+        await Deadline.UntilAsync(TimeSpan.FromSeconds(60), "/goes is gone", async () =>
+        {
+            await pings.DoAsync(Ask.Ping);
+            return await witness.Session.GetAsync("/goes") is null;
+        });
+
+        Assert.True(await pings.ExistsAsync("/stays"));
+    }
+
     private static async Task ExpiresAsync(Transport transport, Func<RawClient, bool> leave)
     {
         await using var server = await transport.StartAsync("tickTime=250", Timeouts.LongSessions);

@@ -1,4 +1,3 @@
-using Quoll.Interop.Clients;
 using Quoll.Interop.Recipes;
 
 namespace Quoll.Interop.Samples;
