@@ -20,14 +20,40 @@ internal sealed class Tiers(IXunitTestAssembly assembly) : XunitTestFrameworkDis
     /// <summary>The exceptions to <see cref="Extended"/>, so that CI reaches each part of the product.</summary>
     public static readonly string[] Features =
     [
-        "Manual.ReadmeSceneTests.*", "Manual.ChecklistSceneTests.*", "Manual.OutputTests.*",
+        "Docs.PackageTests.The_program_of_the_readme*(kind: Quoll)",
+        "Ensembles.EnsembleTests.*(kinds: [Apache, Quoll, Quoll])",
+        "Ensembles.ObserverMasterTests.*(votes: [Quoll, Quoll, Quoll]*",
         "Ensembles.ShippedDefaultsTests.*",
+        "Frameworks.TracedRetriesTests.*",
+        "Manual.ReadmeSceneTests.*", "Manual.ChecklistSceneTests.*", "Manual.OutputTests.*",
+        "Manual.ManualTests.The_commands_and_options*",
+        "Packages.DebianPackageTests.The_commands_of_the_page*",
+        "Samples.MasterElectionTests.The_demonstration*",
     ];
 
     /// <summary>Tests that take long. So are all that run alone, or repeat a test on Apache's server.</summary>
     public static readonly string[] Extended =
     [
+        "Admin.ConsoleBuildTests.An_open_page*", "Admin.ConsoleChoreTests.*", "Admin.ConsoleUndeleteTests.*",
+        "Admin.FeedLimitTests.*",
+        "Backups.Seeded*", "Backups.TemporaryAclTests.*",
+        "Docs.CompatibilityTests.The_commands_and_configurations_of_a_release*", "Docs.OwnNamesTests.*",
+        "Docs.Package*",
+        "Embedded.ContentionTests.*", "Embedded.GuestTests.*",
+        "Ensembles.EnsembleTests.*", "Ensembles.LatePingTests.*", "Ensembles.LiveReplacementTests.*",
+        "Ensembles.ObserverMasterTests.*", "Ensembles.SlowTests.*", "Ensembles.StaleNameTests.*",
+        "Ensembles.SynchronisationTests.*", "Ensembles.WrongServerTests.*",
+        "Exchange.DiskExchangeTests.*", "Exchange.RandomExchangeTests.*",
+        "Frameworks.*",
         "Manual.*",
+        "Members.DivergingTests.*", "Members.EditedLineTests.*", "Members.ReconfiguredTests.*",
+        "Members.ShrinkingTests.*",
+        "Packages.DebianPackageTests.*", "Packages.ZkCliScriptTests.*",
+        "Samples.*",
+        "Security.InitEnsembleTests.Recipes_work*", "Security.InitEnsembleTests.A_client_uses_a_guessed_address*",
+        "Security.NewMachineTests.*", "Security.TlsEnsembleTests.Each_server_can_be_elected*",
+        "Security.TlsMemoryTests.*",
+        "Shell.MemberListTests.*",
     ];
 
     public static bool Matches(string pattern, string test) =>

@@ -100,7 +100,7 @@ public sealed class SimulationTests
         Assert.Equal(first.Trace, second.Trace);
     }
 
-    [Fact]
+    [Fact, Trait(Tier.Trait, Tier.Extended)]
     public void No_confirmed_write_is_lost_silently_whatever_an_operator_does()
     {
         foreach (var seed in Enumerable.Range(1, 30))

@@ -40,7 +40,7 @@ public sealed class SlowRunTests
         Assert.Empty(new SlowRun(seed).Run([Hardship.Restarts, hardship]));
 
     // Seed 4 has observers of followers, and seed 10 has a small limit for outstanding bytes.
-    [Theory]
+    [Theory, Trait(Tier.Trait, Tier.Extended)]
     [MemberData(nameof(Hardships))]
     public void A_slow_ensemble_keeps_its_leader_its_sessions_and_its_locks(Hardship hardship) =>
         Assert.All([4, 10], seed => Assert.Empty(new SlowRun(seed, hardship).Run(rounds: 2)));
