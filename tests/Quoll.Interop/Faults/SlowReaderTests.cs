@@ -110,7 +110,9 @@ public sealed class SlowReaderTests
         await using var server = await transport.StartAsync("nio.sessionlessCnxnTimeout=600000");
         using var witness = await Witness.OpenAsync(server);
         await witness.MakeAsync("/large", Large);
-        using var client = await RawClient.OpenAsync(server.Port, receiveBuffer: TinyWindow);
+
+        // Its request to close waits behind the unread replies, so the session ends by its timeout.
+        using var client = await RawClient.OpenAsync(server.Port, timeout: 6000, receiveBuffer: TinyWindow);
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/mine", [], flags: 1)).Error);
         var asks = Enumerable.Repeat(client.Frame(Ask.GetData("/large")), 2).SelectMany(frame => frame);
         await client.SendAsync(asks.Concat(client.Frame(Ask.Close)).ToArray());
