@@ -5,8 +5,8 @@ namespace Quoll.Server.Peers;
 /// <summary>The log messages about other servers: connections, elections and synchronisation.</summary>
 internal static partial class PeerLogMessages
 {
-    private const string OneAtATime = "If any server has data, do that on only one server, and wait until it serves: "
-        + "two empty servers could elect each other, and begin an empty ensemble";
+    private const string OnlyAMinority = "If any server has data, do that on fewer than half of the voters: "
+        + "more empty servers could elect each other, and begin an empty ensemble";
 
     [LoggerMessage(48, LogLevel.Warning, "refused a server's connection from {Remote}: {Why}")]
     public static partial void PeerRefused(this ILogger logger, string remote, string why);
@@ -56,7 +56,7 @@ internal static partial class PeerLogMessages
     [LoggerMessage(68, LogLevel.Warning,
         "the data directory {Directory} is empty, and db.autocreate=false, so the server assumes that its disk was "
         + "lost. This server does not vote until a leader has sent it all data. If it is a new server with a new id, "
-        + "stop it and create the file {Marker}. " + OneAtATime)]
+        + "stop it and create the file {Marker}. " + OnlyAMinority)]
     public static partial void LostServer(this ILogger logger, string directory, string marker);
 
     [LoggerMessage(570, LogLevel.Information,
@@ -66,7 +66,7 @@ internal static partial class PeerLogMessages
     [LoggerMessage(571, LogLevel.Warning,
         "the data directory {Directory} is empty: this server is new, or its disk is lost or not mounted. The server "
         + "does not vote until a leader has sent it all data, or all other servers have reported that they are empty. "
-        + "If this server is new, stop it and create the file {Marker}. " + OneAtATime)]
+        + "If this server is new, stop it and create the file {Marker}. " + OnlyAMinority)]
     public static partial void NewOrLost(this ILogger logger, string directory, string marker);
 
     [LoggerMessage(572, LogLevel.Information,

@@ -46,7 +46,7 @@ public sealed class PageTests
         }
 
         Array.ForEach([2, 3], group.Begin);
-        await group[3].UntilSaidAsync("do that on only one server");
+        await group[3].UntilSaidAsync("on fewer than half of the voters");
         foreach (var number in numbers[1..])
             Assert.Equal((false, "Unhealthy"), await group[number].TryCallAsync("/ready"));
         group.Begin(1);
