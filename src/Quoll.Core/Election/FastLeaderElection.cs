@@ -194,7 +194,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         _reachable.OnReceived(from);
         Sponsorship.OnReceived(from, received);
         if (_remainder is not null && members.Voters.Contains(from))
-            _offers.OnReceived(from, received, _now);
+            TakeOffer(from, received);
         if (received.MissesLeader)
         {
             if (!MissesLeader && _phase != ElectionPhase.Paused)
@@ -215,6 +215,17 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         }
 
         LowerFloorIfUnreached();
+    }
+
+    // Another damaged voter may just have lowered its floor. Its candidate could win before the next resend has brought
+    // the remaining offers, although this server's history is better.
+    private void TakeOffer(long voter, in Notification received)
+    {
+        var hadHistory = _offers.HasHistoryOf(voter);
+        _offers.OnReceived(voter, received, _now);
+        var isNews = !hadHistory && _offers.HasHistoryOf(voter);
+        if (isNews && _phase == ElectionPhase.Voting && AsksForOffers)
+            SendVote();
     }
 
     // All voters look, and none reaches the floor, so the best history that is left must win. Merely to drop the floor

@@ -32,6 +32,8 @@ internal sealed class Offers(long self, Membership members)
         _looking.Remove(server);
     }
 
+    public bool HasHistoryOf(long voter) => _looking.TryGetValue(voter, out var offer) && !offer.Vote.Zxid.IsUnknown;
+
     public void OnReceived(long voter, in Notification received, Instant now)
     {
         _firstHeard.TryAdd(voter, now);

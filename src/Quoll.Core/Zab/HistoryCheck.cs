@@ -99,7 +99,7 @@ internal sealed class HistoryCheck(Ensemble ensemble, MasterPort master, long ep
     {
         var isShared = last != default && info?.Table.Contains(Own, last) == Containment.Has;
         var hasSameVoters = !ensemble.HasEditedVoters && epoch - last.Epoch < Epochs.SkippedForOtherVoters;
-        return isShared && hasSameVoters && last >= Mark;
+        return isShared && hasSameVoters && last >= (ensemble.Keeper.Floor?.Mark ?? Mark);
     }
 
     // An observer may have had commits from another follower. Its new one lets it wait until it has them, too.

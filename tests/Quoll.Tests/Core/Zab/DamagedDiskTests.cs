@@ -105,6 +105,27 @@ public sealed class DamagedDiskTests
         Assert.All([1, 2, 3], id => Assert.Null(ensemble[id].Reloaded().MissingWrite));
     }
 
+    // Each damaged voter asks for the others' votes on its own timer.
+    [Theory]
+    [InlineData(300)]
+    [InlineData(700)]
+    [InlineData(1_100)]
+    public void The_longer_of_two_short_logs_beats_a_lagging_voter_whenever_that_starts(int apart)
+    {
+        for (var later = 5_000; later < 6_600; later += 100)
+        {
+            using var ensemble = new SteppedEnsemble(Three, Damaged(2, mark: 9), Damaged(4, mark: 9), Intact(3));
+            ensemble.Crash(2, 3);
+            ensemble.Run(apart);
+            ensemble.Start(2);
+            ensemble.Run(later);
+            ensemble.Start(3);
+            ensemble.Run();
+
+            Assert.Equal(Five[..4], ensemble.AssertSame());
+        }
+    }
+
     [Fact]
     public void Two_damaged_voters_of_five_wait_for_the_one_with_the_writes()
     {
