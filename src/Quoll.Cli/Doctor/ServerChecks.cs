@@ -71,7 +71,11 @@ internal static class ServerChecks
     {
         ({ Weight: Weight.Good } good, _) => [Finding.Ok(good.Text)],
         ({ Weight: Weight.Warning } weak, _) => [Finding.Warn(weak.Text, AdviceOnWarning(state))],
-        (var lost, false) => [Finding.Fault(lost.Text, "More than half of the voters must run, and reach each other.")],
+        (var lost, false) =>
+        [
+            Finding.Fault(
+                lost.Text, "More than half of the voters must run, and reach each other. If they do, read their logs."),
+        ],
 
         // Each server has a fault of its own.
         (_, null) when state.Servers.Any(server => server.Answer.IsAsked) => [],
