@@ -62,6 +62,11 @@ public sealed class LostDiskTests
         await using var client = await ZooKeeperClient.ConnectAsync(ensemble[3].Address);
         await client.CreateAsync("/kept", "value");
 
+        // A server that loses its directory while it creates a file ends with a storage error instead.
+        await Deadline.UntilAsync(
+            TimeSpan.FromSeconds(60), "the write is logged, and its commit mark is saved",
+            () => Task.FromResult(DamagedLogTests.MarkOf(emptied) > 0));
+
         Directory.Move(emptied.DataDirectory, $"{emptied.Home}/removed");
         await emptied.UntilSaidAsync("Restart the server");
         Assert.Equal(1, await emptied.EndAsync());

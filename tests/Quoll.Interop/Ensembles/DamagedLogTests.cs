@@ -46,7 +46,7 @@ public sealed class DamagedLogTests
         Assert.Equal(ErrorCode.Ok, (await reader.CreateAsync("/after", "x")).Error);
     }
 
-    private static long MarkOf(ServerProcess server)
+    internal static long MarkOf(ServerProcess server)
     {
         var path = Path.Combine(server.VersionDirectory, "quoll.history");
         var mark = File.Exists(path) ? File.ReadAllLines(path)[1].Split(' ')[^1] : "0";
