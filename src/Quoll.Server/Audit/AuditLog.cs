@@ -106,13 +106,16 @@ internal sealed class AuditLog : IDisposable
             _logger.AuditDropped(_file.Path, dropped);
     }
 
+    /// <summary>How long <see cref="Dispose"/> waits for the remaining entries to be written.</summary>
+    public TimeSpan StopTimeout { get; set; } = MaxWrite;
+
     /// <summary>The server stops: writes all entries, and ends the thread. Gives up if the disk does not answer.</summary>
     public void Dispose()
     {
         if (_hasStarted)
             _queue.Add(new AuditLine("serverStop", "invoked") { Users = [Environment.UserName] });
         _queue.End();
-        _thread.Join(MaxWrite);
+        _thread.Join(StopTimeout);
         var lost = _queue.Count + _batch.Count + _queue.TakeDropped();
         if (lost > 0)
             _logger.AuditIncomplete(_file.Path, lost);

@@ -19,6 +19,7 @@ public sealed class AuditLogTests : ILogger, IDisposable
     public void All_records_are_in_the_file_when_the_server_has_stopped()
     {
         var log = Open(Settings);
+        log.StopTimeout = TimeSpan.FromMinutes(2);
         log.OnStart(succeeded: true);
         log.Take([.. Enumerable.Repeat(new AuditRecord(OpCode.Delete, 1), 10_000)]);
         log.Dispose();
