@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using Quoll.Protocol.Platform;
+using Quoll.Cli.Platform;
 
 namespace Quoll.Cli;
 

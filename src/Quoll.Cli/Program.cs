@@ -1,4 +1,5 @@
 using Quoll.Cli;
+using Quoll.Cli.Platform;
 using Quoll.Cli.Shell;
 using Quoll.Protocol.Platform;
 

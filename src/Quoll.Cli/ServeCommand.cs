@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
 using Quoll.Admin;
+using Quoll.Cli.Platform;
 using Quoll.Cli.Shell;
 using Quoll.Cli.Trial;
 using Quoll.Protocol.Platform;

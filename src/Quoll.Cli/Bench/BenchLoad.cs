@@ -1,6 +1,6 @@
 using System.Diagnostics;
+using Quoll.Cli.Platform;
 using Quoll.Client;
-using Quoll.Protocol.Platform;
 
 namespace Quoll.Cli.Bench;
 

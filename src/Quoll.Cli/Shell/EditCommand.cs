@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Text.Json;
+using Quoll.Cli.Platform;
 using Quoll.Client;
-using Quoll.Protocol.Platform;
 
 namespace Quoll.Cli.Shell;
 

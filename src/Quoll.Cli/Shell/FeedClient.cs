@@ -4,7 +4,7 @@ using System.Security.Authentication;
 using System.Text;
 using System.Text.Json;
 using Quoll.Admin.Shapes;
-using Quoll.Protocol.Platform;
+using Quoll.Cli.Platform;
 using Quoll.Server.Status;
 using Quoll.Tools.StatusClient;
 

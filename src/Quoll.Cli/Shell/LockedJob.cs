@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
-using Quoll.Protocol.Platform;
+using Quoll.Cli.Platform;
 using Quoll.Recipes;
 
 namespace Quoll.Cli.Shell;

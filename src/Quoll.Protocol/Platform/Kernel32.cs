@@ -40,13 +40,4 @@ internal static partial class Kernel32
 
     [LibraryImport(Library, SetLastError = true, StringMarshalling = StringMarshalling.Utf16)]
     public static partial int GetDiskFreeSpaceExW(string directory, out long available, out long size, out long free);
-
-    [LibraryImport(Library)]
-    public static partial nint GetStdHandle(int stream);
-
-    [LibraryImport(Library)]
-    public static partial int GetConsoleMode(nint console, out int mode);
-
-    [LibraryImport(Library)]
-    public static partial int SetConsoleMode(nint console, int mode);
 }

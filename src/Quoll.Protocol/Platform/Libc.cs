@@ -91,29 +91,11 @@ internal static unsafe partial class Libc
     [LibraryImport(Library, EntryPoint = "clock_gettime")]
     public static partial int GetTime(int clock, out Time time);
 
-    [LibraryImport(Library, EntryPoint = "nanosleep")]
-    public static partial int Sleep(in Time time, nint remaining);
-
     [LibraryImport(Library, EntryPoint = "getrlimit")]
     public static partial int GetLimit(int resource, Span<nuint> limits);
 
     [LibraryImport(Library, EntryPoint = "setrlimit")]
     public static partial int SetLimit(int resource, ReadOnlySpan<nuint> limits);
-
-    [LibraryImport(Library, EntryPoint = "poll")]
-    public static partial int Poll(ref PollEntry entry, nuint count, int timeout);
-
-    [LibraryImport(Library, EntryPoint = "kill")]
-    public static partial int Signal(int process, int signal);
-
-    [LibraryImport(Library, EntryPoint = "prctl", SetLastError = true)]
-    public static partial int ProcessControl(int option, nuint second, nuint third, nuint fourth, nuint fifth);
-
-    [LibraryImport(Library, EntryPoint = "waitid")]
-    public static partial int WaitForChild(int idType, int id, Span<int> info, int options);
-
-    [LibraryImport(Library, EntryPoint = "signal")]
-    public static partial nint SetHandler(int signal, nint handler);
 
     [LibraryImport(Library, EntryPoint = "setenv", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int SetVariable(string name, string value, int overwrites);
@@ -127,9 +109,6 @@ internal static unsafe partial class Libc
 
     /// <summary>A <c>timespec</c>. Both parts are C's long, which has 32 bits on a 32-bit system.</summary>
     public readonly record struct Time(nint Seconds, nint Nanoseconds);
-
-    /// <summary>A <c>pollfd</c>.</summary>
-    public readonly record struct PollEntry(int Descriptor, short Wanted, short Happened);
 
     /// <summary>An <c>iovec</c>.</summary>
     public readonly record struct Vector(nint Start, nint Length);

@@ -13,10 +13,11 @@ public class PlatformTests
     [InlineData(@"OperatingSystem\.Is|IsOSPlatform|(OS|Process)Architecture|""libc""|""kernel32|""/proc/")]
     [InlineData("UnixCreateMode|etUnixFileMode|RawSocketOption|DriveInfo|sendTrustInHandshake")]
     [InlineData(@"File\.Move\(.*overwrite|[fF]lushToDisk")]
-    public void Only_one_folder_depends_on_the_system(string calls) =>
+    public void Only_the_platform_folders_depend_on_the_system(string calls) =>
         Repository.AssertNone(
             from file in Repository.CodeBelow("src")
             where !file.Path.StartsWith("src/Quoll.Protocol/Platform/", StringComparison.Ordinal)
+            where !file.Path.StartsWith("src/Quoll.Cli/Platform/", StringComparison.Ordinal)
             from match in Regex.Matches(file.Text, calls)
             select $"{file.Path}: {match.Value}");
 

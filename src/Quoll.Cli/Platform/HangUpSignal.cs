@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Quoll.Protocol.Platform;
+namespace Quoll.Cli.Platform;
 
 /// <summary>Remembers SIGHUP until the server can reload, which it cannot during its start.</summary>
 internal sealed class HangUpSignal : IDisposable
@@ -23,7 +23,7 @@ internal sealed class HangUpSignal : IDisposable
         if (OperatingSystem.IsWindows())
             return;
         if (NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "getpid", out var harmless))
-            _ = Libc.SetHandler(Number, harmless);
+            _ = ProcessCalls.SetHandler(Number, harmless);
     }
 
     /// <summary>True if the signal has arrived since the last call.</summary>

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 
-namespace Quoll.Protocol.Platform;
+namespace Quoll.Cli.Platform;
 
 /// <summary>Starts a program on Linux, and finds all processes that descend from it.</summary>
 /// <remarks>
@@ -36,7 +36,7 @@ internal sealed class JobProcesses : IDisposable
         var all = ProcessEntry.Enumerate().ToList();
         _session = all.Single(process => process.Id == Environment.ProcessId).Session;
         _strangers = [.. Descendants(all, _ => true).Select(process => (process.Id, process.StartTime))];
-        AdoptsOrphans = Libc.ProcessControl(SetChildSubreaper, 1, 0, 0, 0) == 0;
+        AdoptsOrphans = ProcessCalls.ProcessControl(SetChildSubreaper, 1, 0, 0, 0) == 0;
         Program = Process.Start(start)!;
         _programId = Program.Id;
         _reaping = PosixSignalRegistration.Create(PosixSignal.SIGCHLD, _ => ReapAdopted());
@@ -78,12 +78,12 @@ internal sealed class JobProcesses : IDisposable
         // An orphan is killed as soon as it is read: by the end of a listing, it may have started a successor.
         var orphans = ProcessEntry.Enumerate().Where(process => process.Parent == Environment.ProcessId);
         foreach (var process in orphans.Where(process => process.Id != _programId && IsOfJob(process)))
-            _ = Libc.Signal(process.Id, ProcessSignals.Kill);
+            _ = ProcessCalls.Signal(process.Id, ProcessSignals.Kill);
     }
 
     public void Dispose()
     {
-        _ = Libc.ProcessControl(SetChildSubreaper, 0, 0, 0, 0);
+        _ = ProcessCalls.ProcessControl(SetChildSubreaper, 0, 0, 0, 0);
         _reaping.Dispose();
         ReapAdopted();
     }
@@ -102,7 +102,7 @@ internal sealed class JobProcesses : IDisposable
     {
         var processes = List();
         _signalledSessions.UnionWith(processes.Select(process => process.Session));
-        processes.ForEach(process => _ = Libc.Signal(process.Id, signal));
+        processes.ForEach(process => _ = ProcessCalls.Signal(process.Id, signal));
     }
 
     private bool IsOfJob(ProcessEntry process) =>
@@ -128,12 +128,12 @@ internal sealed class JobProcesses : IDisposable
         while (true)
         {
             info.Clear();
-            if (Libc.WaitForChild(AnyChild, 0, info, ExitedNoHang | LeaveWaitable) != 0)
+            if (ProcessCalls.WaitForChild(AnyChild, 0, info, ExitedNoHang | LeaveWaitable) != 0)
                 return;
             if (info[idAt] == 0 || info[idAt] == _programId)
                 return;
             Interlocked.Increment(ref _reaped);
-            _ = Libc.WaitForChild(OneChild, info[idAt], info, ExitedNoHang);
+            _ = ProcessCalls.WaitForChild(OneChild, info[idAt], info, ExitedNoHang);
         }
     }
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
+using Quoll.Protocol.Platform;
 
-namespace Quoll.Protocol.Platform;
+namespace Quoll.Cli.Platform;
 
 /// <summary>Sleeps for less than a millisecond, which the framework cannot.</summary>
 internal static class FineSleep
@@ -19,6 +20,6 @@ internal static class FineSleep
 
         // The sleep may be interrupted or end late, so the caller checks the time.
         var (seconds, rest) = Math.DivRem(nanoseconds, Uptime.PerSecond);
-        _ = Libc.Sleep(new Libc.Time((nint)seconds, (nint)rest), 0);
+        _ = ProcessCalls.Sleep([(nint)seconds, (nint)rest], 0);
     }
 }

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 
-namespace Quoll.Protocol.Platform;
+namespace Quoll.Cli.Platform;
 
 /// <summary>Signals that Linux and macOS have, and Windows lacks.</summary>
 internal static class ProcessSignals
@@ -15,7 +15,7 @@ internal static class ProcessSignals
     /// <summary>Sends SIGTERM. False if the process did not get it.</summary>
     /// <remarks>The number of a process that has ended may belong to another one.</remarks>
     public static bool TryAskToEnd(Process process) =>
-        !OperatingSystem.IsWindows() && !process.HasExited && Libc.Signal(process.Id, Terminate) == 0;
+        !OperatingSystem.IsWindows() && !process.HasExited && ProcessCalls.Signal(process.Id, Terminate) == 0;
 
     /// <summary>Ignores SIGXFSZ until the result is disposed of.</summary>
     public static IDisposable? IgnoreFileTooLarge() => OperatingSystem.IsWindows()

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Runtime.Versioning;
 
-namespace Quoll.Protocol.Platform;
+namespace Quoll.Cli.Platform;
 
 /// <summary>A running process of Linux, as <c>/proc/PID/stat</c> describes it.</summary>
 /// <param name="Id">Its process id.</param>
