@@ -15,8 +15,12 @@ internal static class QuollCommand
     /// <summary>Runs a command line. Returns <see cref="ExitCode.Usage"/> if it is invalid.</summary>
     public static async Task<int> RunAsync(RootCommand root, IReadOnlyList<string> words, CancellationToken stop)
     {
-        var parsed = Parse(root, words);
-        if (CommandWords.Mistake(parsed) is { } mistake)
+        var line = new ParsedLine(root, words);
+        var (parsed, verbatim) = (line.Result, new VerbatimWords(line));
+        var refusal = verbatim.Refusal();
+        if (refusal is null && verbatim.Warning() is { } warning)
+            await Console.Error.WriteLineAsync(warning);
+        if ((refusal ?? CommandWords.Mistake(parsed)) is { } mistake)
         {
             await Console.Error.WriteLineAsync(mistake);
         }
@@ -34,11 +38,6 @@ internal static class QuollCommand
         await Console.Error.WriteLineAsync(CommandWords.HelpHint(parsed));
         return ExitCode.Usage;
     }
-
-    // Accept -server, as zkCli does. A word that begins with @ is data, and not a file with more words.
-    public static ParseResult Parse(RootCommand root, IReadOnlyList<string> words) => root.Parse(
-        [.. words.Select(word => word == "-server" ? "--server" : word)],
-        new ParserConfiguration { ResponseFileTokenReplacer = null });
 
     public static RootCommand Create(EndSignals signals, ZkCliMode? zkCli = null)
     {

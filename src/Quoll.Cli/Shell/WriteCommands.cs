@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using System.Text;
 using System.Text.Json.Nodes;
 using Quoll.Client;
@@ -16,22 +17,24 @@ internal static class WriteCommands
     private const string MissingData =
         "The data is missing: pass it as an argument, with --file, or on standard input.";
 
+    private const string DashAdvice = "Put -- before data that may begin with a dash.";
+
     public static IEnumerable<Command> All(ShellContext shell) =>
         [Put(shell), Create(shell), Set(shell), Multi(shell)];
 
     private static Command Put(ShellContext shell)
     {
         var (path, stat, file) = (ShellCommands.Path(shell), ShellCommands.StatFlag(), DataFile());
-        var data = ShellCommands.Last<string?>("data", "The data; by default standard input.");
+        var data = ShellCommands.Last<string?>("data", $"The data; by default standard input. {DashAdvice}");
         var acl = ShellCommands.Value<string?>(
             "--acl", "The ACL of a new znode, such as world:anyone:r,auth::cdrwa. An existing ACL stays.", "entries");
         var help = "Store data in a znode; create the znode and its parents if they are missing.\n"
-            + "quoll put /app/config on";
+            + "quoll put /app/config on\nquoll put /app/flags -- \"$FLAGS\"";
         return shell.Define("put", help, async invocation =>
         {
             var (text, from) = (invocation.Parsed.GetValue(data), invocation.Get(file));
             var isPiped = IsPiped(shell, text, from);
-            var bytes = await ReadAsync(invocation, text, isPiped ? "-" : from, invocation.Bytes);
+            var bytes = await ReadAsync(invocation, data, isPiped ? "-" : from, invocation.Bytes);
 
             // In a job without input, "put /a $UNSET" must not erase the data.
             if (bytes is null || (bytes is [] && (isPiped || text == "-")))
@@ -51,7 +54,7 @@ internal static class WriteCommands
     private static Command Create(ShellContext shell)
     {
         var path = ShellCommands.Path(shell);
-        var data = ShellCommands.Last<string?>("data");
+        var data = ShellCommands.Last<string?>("data", $"The data. {DashAdvice}");
         var acl = ShellCommands.Last<string?>("acl", "ACL entries, for example world:anyone:r,auth::cdrwa.");
         var ephemeral = new Option<bool>("-e") { Description = "Ephemeral: deleted when this session ends." };
         var sequential = new Option<bool>("-s") { Description = "Sequential: append a sequence number to the name." };
@@ -65,7 +68,7 @@ internal static class WriteCommands
         var file = DataFile();
         return shell.Define("create", "Create a znode.\nquoll create -p /workers/7 'host:port'", async invocation =>
         {
-            var bytes = await ReadAsync(invocation, invocation.Parsed.GetValue(data), invocation.Get(file), invocation.Bytes);
+            var bytes = await ReadAsync(invocation, data, invocation.Get(file), invocation.Bytes);
             var options = new CreateOptions
             {
                 IsDataNull = bytes is null,
@@ -110,14 +113,20 @@ internal static class WriteCommands
     private static Option<string?> DataFile() =>
         ShellCommands.Value<string?>("--file", "Read the data from this file; - is standard input.", "file", "-f");
 
-    // At the prompt, - is data, as in zkCli: the prompt itself reads standard input.
-    private static async Task<byte[]?> ReadAsync(Invocation invocation, string? text, string? file, ByteFormat format)
+    private static async Task<byte[]?> ReadAsync(
+        Invocation invocation, Argument<string?> data, string? file, ByteFormat format)
     {
+        var text = invocation.Parsed.GetValue(data);
         if (file is not null && text is not null)
             throw new UsageException("The data is given twice: as an argument, and by --file.");
         if (invocation.Shell.IsInteractive && file == "-")
             throw new UsageException("At the prompt, --file cannot read from standard input.");
-        var source = file ?? (text == "-" && invocation.Shell.IsSingleCommand ? text : null);
+
+        // At the prompt, - is data, as in zkCli: the prompt itself reads standard input.
+        var mayBeInput = text == "-" && invocation.Shell.IsSingleCommand;
+        var source = mayBeInput && !FollowsDoubleDash(invocation.Parsed, data) ? text : file;
+        if (mayBeInput && source is null && Console.IsInputRedirected)
+            invocation.Console.Note("Warning: after --, the data is a dash. To read standard input, use --file -.");
         if (source is null)
             return text is null ? null : ZnodeBytes.Read(text, format);
         await using var stream = source == "-" ? Console.OpenStandardInput() : File.OpenRead(source);
@@ -125,6 +134,10 @@ internal static class WriteCommands
         await stream.CopyToAsync(read, invocation.Stop);
         return format == ByteFormat.Text ? read.ToArray() : ZnodeBytes.Read(Encoding.UTF8.GetString(read.ToArray()).Trim(), format);
     }
+
+    private static bool FollowsDoubleDash(ParseResult parsed, Argument<string?> data) =>
+        parsed.GetResult(data) is { Tokens: [var word] }
+        && parsed.Tokens.SkipWhile(each => each.Type != TokenType.DoubleDash).Any(each => ReferenceEquals(each, word));
 
     public static ValueTask CreateParentsAsync(ZooKeeperClient client, string path, CancellationToken stop) =>
         MissingParents.CreateAsync(client, path[..path.LastIndexOf('/')], stop);
@@ -148,7 +161,7 @@ internal static class WriteCommands
     private static Command Set(ShellContext shell)
     {
         var (path, stat, version) = (ShellCommands.Path(shell), ShellCommands.StatFlag(), ShellCommands.Version());
-        var data = ShellCommands.Last<string?>("data", "The data; by default standard input.");
+        var data = ShellCommands.Last<string?>("data", $"The data; by default standard input. {DashAdvice}");
         var file = DataFile();
         var base64 = new Option<bool>("-b") { Description = "The data is base64." };
         return shell.Define("set", "Set the data of a znode.\nquoll set -v 3 /app/config on", async invocation =>
@@ -156,7 +169,7 @@ internal static class WriteCommands
             var format = invocation.Get(base64) ? ByteFormat.Base64 : invocation.Bytes;
             var (text, from) = (invocation.Parsed.GetValue(data), invocation.Get(file));
             var isPiped = IsPiped(shell, text, from);
-            var bytes = await ReadAsync(invocation, text, isPiped ? "-" : from, format);
+            var bytes = await ReadAsync(invocation, data, isPiped ? "-" : from, format);
 
             // Apache's shell refuses "set /a $EMPTY". In a job without input, that must not erase the data.
             var isEmptyInput = isPiped && bytes is [];

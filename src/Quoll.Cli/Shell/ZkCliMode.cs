@@ -63,7 +63,7 @@ internal sealed class ZkCliMode
     /// <summary>Runs one command. Those that only Quoll has keep their exit codes.</summary>
     public async Task<int> RunAsync(RootCommand root, IReadOnlyList<string> words, CancellationToken stop)
     {
-        var parsed = QuollCommand.Parse(root, words);
+        var parsed = new ParsedLine(root, words).Result;
         var command = parsed.CommandResult.Command;
         if (OfSession.Contains(command.Name))
         {
@@ -91,8 +91,8 @@ internal sealed class ZkCliMode
     private static async Task AllowSurplusWordsAsync(ParseResult parsed)
     {
         var command = parsed.CommandResult.Command;
-        var hasOption = parsed.Tokens.Any(token => token is { Type: TokenType.Argument, Value: ['-', _, ..] }
-            && !int.TryParse(token.Value, out _));
+        var hasOption = parsed.Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash).Any(
+            token => token is { Type: TokenType.Argument, Value: ['-', _, ..] } && !int.TryParse(token.Value, out _));
         command.TreatUnmatchedTokensAsErrors = hasOption;
         if (command.Name == "delete" && !hasOption && parsed.UnmatchedTokens.Count > 0)
         {

@@ -462,7 +462,7 @@ public sealed class InitTests : IDisposable
         using var output = new StringWriter();
         var shell = new ShellContext(new ShellSettings(), new ShellConsole(output, output, TextReader.Null, false));
         var root = new RootCommand { InitCommand.Create(shell, new TestClock(_now)) };
-        var code = QuollCommand.Parse(root, ["init", Root, .. words]).Invoke();
+        var code = new ParsedLine(root, ["init", Root, .. words]).Result.Invoke();
         Assert.True(code == expected, $"{string.Join(' ', words)}: exit code {code}\n{output}");
         return output.ToString();
     }

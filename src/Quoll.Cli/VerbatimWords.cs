@@ -1,0 +1,92 @@
+using System.CommandLine;
+using System.CommandLine.Help;
+using System.CommandLine.Parsing;
+using System.Text.Unicode;
+
+namespace Quoll.Cli;
+
+/// <summary>
+/// Checks that data and the words of a job reach a command as the user has typed them. The parser reads the first
+/// letters of a word such as <c>-yK3vQ</c> as joined flags, and only the rest as an argument. That is harmless for a
+/// path, as in <c>get -s/app</c>, but it changes data.
+/// </summary>
+/// <remarks>The messages name only the beginning of a word, because the rest may be a secret.</remarks>
+internal sealed class VerbatimWords
+{
+    private const string OwnArguments = "/proc/self/cmdline";
+
+    private readonly ParseResult _parsed;
+    private readonly Argument? _argument;
+
+    /// <summary>The words that stand in the place of the data or the job, including options.</summary>
+    private readonly List<ParsedWord> _words = [];
+
+    public VerbatimWords(ParsedLine line)
+    {
+        _parsed = line.Result;
+        var arguments = _parsed.CommandResult.Command.Arguments;
+        _argument = arguments.FirstOrDefault(each => each is Argument<string[]> || IsData(each));
+        if (_argument is null)
+            return;
+        var (first, most) = (arguments.IndexOf(_argument), _argument.Arity.MaximumNumberOfValues);
+        _words.AddRange(line.Words().Where(word => word.Place >= first && word.Place - first < most));
+    }
+
+    // Each list of words is a program with its arguments, except for the operations of a transaction.
+    private bool IsJob => _argument is Argument<string[]> { Name: not "operation" };
+
+    private string CommandName => _parsed.CommandResult.Command.Name;
+
+    private string Advice => IsJob
+        ? $"Write the options of {CommandName} first, and put -- before the program."
+        : "To pass the word as data, put -- before it.";
+
+    /// <summary>Explains why the command must not run; null if it may.</summary>
+    public string? Refusal()
+    {
+        // Of a word such as -s= only the option remains.
+        if (_words.Find(word => word is { IsSplit: true } and ({ IsArgument: true } or { Tokens.Count: 1 })) is { } cut)
+            return $"{CommandName} would cut a word that begins with {BeginningOf(cut)}. {Advice}";
+        if (OptionsBehindProgram().Any(AsksForHelp))
+            return $"{CommandName} would show its own help instead of running the program. {Advice}";
+        if (!_words.Exists(word => word.IsArgument && HasLostBytes(word.Text)))
+            return null;
+        return IsJob
+            ? "A word of the program is not UTF-8, so it would be changed. Put the program's command line in a script."
+            : "The data is not UTF-8, so it would be changed. Encode it, and pass --bytes hex or --bytes base64.";
+    }
+
+    /// <summary>Names the options that the user may have meant as data, or for the program; null for none.</summary>
+    public string? Warning()
+    {
+        // Scripts may have Quoll's options behind the program, so they still count.
+        if (OptionsBehindProgram().Select(BeginningOf).Distinct().ToList() is [_, ..] taken)
+            return $"Warning: {CommandName} has taken {string.Join(", ", taken)} from the program's words. {Advice}";
+        var lacksData = IsData(_argument) && !_words.Exists(word => word.IsArgument);
+        return lacksData && _parsed.Errors.Count > 0 && _words.Find(IsOption) is { } option
+            ? $"{CommandName} has read {BeginningOf(option)} as an option. {Advice}"
+            : null;
+    }
+
+    private static bool IsData(Argument? argument) => argument is Argument<string> { Name: "data" or "auth" };
+
+    private static bool IsOption(ParsedWord word) =>
+        word.Tokens is [{ Type: TokenType.Option or TokenType.DoubleDash }, ..];
+
+    private static string BeginningOf(ParsedWord word) => word switch
+    {
+        { IsSplit: false } => word.Text,
+        { Tokens: [{ Type: TokenType.Option } option, ..] } => option.Value,
+        _ => word.Text[..2],
+    };
+
+    // .NET replaces invalid bytes in the program's arguments with U+FFFD, which may also occur in valid text.
+    private static bool HasLostBytes(string word) => word.Contains('\uFFFD', StringComparison.Ordinal)
+        && File.Exists(OwnArguments) && !Utf8.IsValid(File.ReadAllBytes(OwnArguments));
+
+    private IEnumerable<ParsedWord> OptionsBehindProgram() =>
+        IsJob ? _words.SkipWhile(word => !word.IsArgument).Where(IsOption) : [];
+
+    private bool AsksForHelp(ParsedWord word) => _parsed.CommandResult.Children.OfType<OptionResult>()
+        .Any(result => result.Option is HelpOption && word.Tokens.Contains(result.IdentifierToken));
+}
