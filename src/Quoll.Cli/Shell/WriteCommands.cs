@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using Quoll.Client;
 using Quoll.Client.Requests;
 using Quoll.Protocol;
+using Quoll.Protocol.Platform;
 using Quoll.Server.Config;
 using Quoll.Tools.Subtrees;
 using Stat = Quoll.Protocol.Records.Stat;
@@ -123,16 +124,25 @@ internal static class WriteCommands
             throw new UsageException("At the prompt, --file cannot read from standard input.");
 
         // At the prompt, - is data, as in zkCli: the prompt itself reads standard input.
-        var mayBeInput = text == "-" && invocation.Shell.IsSingleCommand;
-        var source = mayBeInput && !FollowsDoubleDash(invocation.Parsed, data) ? text : file;
-        if (mayBeInput && source is null && Console.IsInputRedirected)
-            invocation.Console.Note("Warning: after --, the data is a dash. To read standard input, use --file -.");
+        var source = text == "-" && invocation.Shell.IsSingleCommand && DashMeansInput(invocation, data) ? text : file;
         if (source is null)
             return text is null ? null : ZnodeBytes.Read(text, format);
         await using var stream = source == "-" ? Console.OpenStandardInput() : File.OpenRead(source);
         using var read = new MemoryStream();
         await stream.CopyToAsync(read, invocation.Stop);
         return format == ByteFormat.Text ? read.ToArray() : ZnodeBytes.Read(Encoding.UTF8.GetString(read.ToArray()).Trim(), format);
+    }
+
+    // Scripts pipe data into "put -- PATH -". So after --, a dash is data only if there is no pipe or file to read.
+    private static bool DashMeansInput(Invocation invocation, Argument<string?> data)
+    {
+        if (!FollowsDoubleDash(invocation.Parsed, data))
+            return true;
+        var isNullDevice = FileIdentity.OfDescriptor(0) is { } input && input == FileIdentity.Of("/dev/null");
+        if (isNullDevice || !Console.IsInputRedirected)
+            return false;
+        invocation.Console.Note("Warning: the data - stands for standard input. To store a dash, add < /dev/null.");
+        return true;
     }
 
     private static bool FollowsDoubleDash(ParseResult parsed, Argument<string?> data) =>
