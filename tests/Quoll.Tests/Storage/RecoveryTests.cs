@@ -176,6 +176,27 @@ public class RecoveryTests
         Assert.Throws<StorageException>(() => DirectoryReader.Read(files, RecoveredDirectory.Options));
     }
 
+    // Without a saved commit mark, only the missing file shows that the server has forgotten what it acknowledged.
+    [Fact]
+    public void A_voter_whose_volume_for_logs_is_empty_has_lost_its_history()
+    {
+        var files = new ServerFiles(_disk, Directory, LogDirectory);
+        var voter = RecoveredDirectory.Options with { ServerId = 1, Ensemble = SteppedServer.Config(3) };
+        _disk.CreateDirectory(files.Logs);
+        new SnapshotBuilder(0).Write(_disk);
+        using (var lane = new LogLane(files, RecoveredDirectory.Options, new NoEvents()))
+        {
+            Assert.True(lane.TryDo(new DiskEffect(DiskEffectKind.Append, new Zxid(1), Txns.Create(1, "/a", 0)), []));
+            lane.End();
+        }
+
+        Assert.False(DirectoryReader.Read(files, voter).State.IsLost);
+
+        _disk.Delete(Assert.Single(DataFiles.Logs(_disk, files.Logs)).Path);
+
+        Assert.True(DirectoryReader.Read(files, voter).State.IsLost);
+    }
+
     [Fact]
     public void A_server_with_a_separate_volume_for_logs_starts_after_a_power_cut_at_the_first_change()
     {
