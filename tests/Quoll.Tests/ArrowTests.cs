@@ -7,6 +7,7 @@ using Quoll.Core;
 using Quoll.Embedded;
 using Quoll.Extensions;
 using Quoll.Hosting;
+using Quoll.Jobs;
 using Quoll.Protocol;
 using Quoll.Recipes;
 using Quoll.Server.Host;
@@ -21,7 +22,10 @@ public class ArrowTests
 {
     /// <summary>Each of these connects Quoll with a framework, and so depends on that framework's packages.</summary>
     private static readonly string[] Integrations =
-        ["DistributedLock", "ServiceDiscovery", "Orleans", "Aspire.Hosting", "Aspire.Client", "OpenTelemetry", "Polly", "Akka"];
+    [
+        "DistributedLock", "ServiceDiscovery", "Orleans", "Aspire.Hosting", "Aspire.Client", "OpenTelemetry", "Polly",
+        "Akka", "Jobs",
+    ];
 
     private static readonly string[] Product =
     [
@@ -44,6 +48,7 @@ public class ArrowTests
         ["Recipes"] = ["Client", "Protocol"],
         ["Extensions"] = ["Client", "Recipes", "Protocol"],
         ["Embedded"] = ["Admin", "Server", "Core", "Extensions", "Client", "Protocol"],
+        ["Jobs"] = ["Extensions", "Recipes", "Client", "Protocol"],
         ["DistributedLock"] = ["Client", "Recipes"],
         ["ServiceDiscovery"] = ["Extensions"],
         ["Orleans"] = ["Extensions"],
@@ -53,7 +58,7 @@ public class ArrowTests
         ["Polly"] = ["Client"],
         ["Akka"] = ["Recipes"],
         ["Testing"] = ["Hosting", "Client", "Core", "Storage", "Protocol"],
-        ["Cli"] = ["Admin", "Tools", "Server", "Core", "Client", "Recipes", "Storage", "Protocol"],
+        ["Cli"] = ["Admin", "Tools", "Server", "Core", "Client", "Recipes", "Jobs", "Storage", "Protocol"],
         ["Benchmarks"] = ["Core", "Storage", "Client", "Recipes"],
         ["HoldALock"] = ["Client", "Recipes"],
         ["AnyLock"] = ["Client", "DistributedLock"],
@@ -77,8 +82,8 @@ public class ArrowTests
         ["Membership"] = ["Shared"],
         ["Queues"] = ["Shared"],
         ["RunOnce"] = ["Shared"],
-        ["Simulator"] = ["Hosting", "Core", "Storage", "Client", "Recipes", "Protocol", "TestKit"],
-        ["Tests"] = [.. Product, "DistributedLock", "Fuzz", "Simulator", "Aliases", "TestKit"],
+        ["Simulator"] = ["Hosting", "Core", "Storage", "Client", "Recipes", "Jobs", "Protocol", "TestKit"],
+        ["Tests"] = [.. Product, "DistributedLock", "Jobs", "Fuzz", "Simulator", "Aliases", "TestKit"],
         ["Integrations.Tests"] = [.. Integrations, "Testing"],
         ["Fuzz"] = ["Hosting", "Core", "Storage", "Server", "Protocol", "TestKit"],
         ["Interop"] =
@@ -115,6 +120,7 @@ public class ArrowTests
             typeof(ServerHost).Assembly, typeof(ZooKeeperClient).Assembly, typeof(DistributedLock).Assembly,
             typeof(ILeaderService).Assembly, typeof(BackupRun).Assembly, typeof(AdminPorts).Assembly,
             typeof(ServeCommand).Assembly, typeof(TestEnsemble).Assembly, typeof(EmbeddedServer).Assembly,
+            typeof(IScheduledJob).Assembly,
         ];
         Repository.AssertNone(
             from assembly in assemblies

@@ -14,4 +14,7 @@ internal static class Portability
 
     public static void RequireSymbolicLinks() =>
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows needs a privilege to create symbolic links");
+
+    public static void RequireIanaTimeZones() =>
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows knows no IANA time zones under invariant globalization");
 }

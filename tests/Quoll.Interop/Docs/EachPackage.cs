@@ -15,6 +15,7 @@ internal static class EachPackage
           <ItemGroup>
             <PackageReference Include="Microsoft.Extensions.DependencyInjection" Version="10.0.14" />
             <PackageReference Include="Quoll.Extensions" Version="*" />
+            <PackageReference Include="Quoll.Jobs" Version="*" />
             <PackageReference Include="Quoll.Testing" Version="*" />
             <!-- Newer versions of OpenTelemetry bring this one, which has no build of its own for .NET 8 and 9. -->
             <PackageReference Include="System.Diagnostics.DiagnosticSource" Version="11.0.0" />
@@ -25,13 +26,16 @@ internal static class EachPackage
     // The server that follows a new leader reads what the old one wrote, and the client repeats the read at the next server.
     public const string Program = """
         using Microsoft.Extensions.DependencyInjection;
+        using Microsoft.Extensions.Hosting;
         using Quoll.Client;
+        using Quoll.Jobs;
         using Quoll.Recipes;
         using Quoll.Testing;
 
         await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions { Servers = 3, ListenOnLoopback = true });
         await using var services = new ServiceCollection()
             .AddZooKeeper(settings => settings.ConnectionString = zk.LoopbackConnectionString + "/app")
+            .AddScheduledJob<Tick>("/jobs/tick", "@every_second", new JobOptions { TimeZone = "Europe/Berlin" })
             .BuildServiceProvider();
         var client = services.GetRequiredService<ZooKeeperClient>();
         await client.CreateRootAsync();
@@ -51,6 +55,19 @@ internal static class EachPackage
         await client.SyncAsync("/report");
         await held.Fenced.SetAsync("/report", "done"u8.ToArray());
         var report = await client.GetAsync("/report");
+
+        var job = services.GetRequiredService<IHostedService>();
+        await job.StartAsync(CancellationToken.None);
+        await Tick.Ran.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        await job.StopAsync(CancellationToken.None);
         Console.WriteLine($"{Environment.Version.Major}: {report.Text}");
+
+        class Tick : IScheduledJob
+        {
+            public static readonly TaskCompletionSource Ran = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+            public Task ExecuteAsync(DateTimeOffset due, LockHandle leadership, CancellationToken token) =>
+                Task.FromResult(Ran.TrySetResult());
+        }
         """;
 }

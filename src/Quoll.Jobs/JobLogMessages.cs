@@ -1,0 +1,53 @@
+using Microsoft.Extensions.Logging;
+
+namespace Quoll.Jobs;
+
+/// <summary>The log messages of scheduled jobs.</summary>
+internal static partial class JobLogMessages
+{
+    public const string Category = "Quoll.Jobs";
+
+    [LoggerMessage(1, LogLevel.Information, "Job {Path} has the schedule '{Schedule}'; its next run is at {Next}")]
+    public static partial void Scheduled(this ILogger logger, string path, string schedule, string next);
+
+    [LoggerMessage(2, LogLevel.Information, "This copy is the leader of job {Path}, with fencing token {Token}")]
+    public static partial void Leads(this ILogger logger, string path, long token);
+
+    [LoggerMessage(3, LogLevel.Warning, "This copy might have lost the leadership of job {Path}, and gives it up")]
+    public static partial void LostLead(this ILogger logger, string path);
+
+    [LoggerMessage(4, LogLevel.Error, "This copy cannot lead job {Path}, and will retry in ten seconds: {Why}")]
+    public static partial void CannotLead(this ILogger logger, string path, string why);
+
+    [LoggerMessage(5, LogLevel.Error,
+        "This copy cannot lead job {Path}, and will retry in ten seconds: its clock shows {OwnTime:u}, but the "
+        + "server's shows {ServerTime:u}. Correct the wrong clock; they may differ by five minutes")]
+    public static partial void ClocksDiffer(
+        this ILogger logger, string path, DateTimeOffset ownTime, DateTimeOffset serverTime);
+
+    [LoggerMessage(6, LogLevel.Information, "Job {Path} starts its run for {Due:u}, attempt {Attempt}")]
+    public static partial void Starts(this ILogger logger, string path, DateTimeOffset due, int attempt);
+
+    [LoggerMessage(7, LogLevel.Information, "Job {Path} succeeded in its run for {Due:u}, attempt {Attempt}")]
+    public static partial void Succeeded(this ILogger logger, string path, DateTimeOffset due, int attempt);
+
+    [LoggerMessage(8, LogLevel.Error, "Job {Path} failed in its run for {Due:u}, attempt {Attempt}: {Why}")]
+    public static partial void Failed(
+        this ILogger logger, Exception? error, string path, DateTimeOffset due, int attempt, string? why);
+
+    [LoggerMessage(9, LogLevel.Warning, "Job {Path} was interrupted in its run for {Due:u}, attempt {Attempt}: {Why}")]
+    public static partial void Interrupted(
+        this ILogger logger, Exception? error, string path, DateTimeOffset due, int attempt, string? why);
+
+    [LoggerMessage(10, LogLevel.Warning,
+        "Job {Path} skips its times from {First:u} until before {Due:u}: no copy was available, or a run took longer")]
+    public static partial void Skipped(this ILogger logger, string path, DateTimeOffset first, DateTimeOffset due);
+
+    [LoggerMessage(11, LogLevel.Warning,
+        "Job {Path} missed its run for {Due:u}: no copy could start it within the maximum delay of {MaxDelay}")]
+    public static partial void Missed(this ILogger logger, string path, DateTimeOffset due, TimeSpan maxDelay);
+
+    [LoggerMessage(12, LogLevel.Warning,
+        "Job {Path} discards the record of its run for {Due:u}, because it is only {Now:u}. The clocks were set back")]
+    public static partial void Discarded(this ILogger logger, string path, DateTimeOffset due, DateTimeOffset now);
+}

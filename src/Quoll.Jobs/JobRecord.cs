@@ -1,0 +1,108 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Quoll.Jobs;
+
+/// <summary>The stored state of a job. Later versions may add fields, and this version preserves them.</summary>
+internal sealed record JobRecord
+{
+    public const string KnownFormat = "quoll-job/1";
+
+    public string Format { get; init; } = KnownFormat;
+
+    /// <summary>The schedule of the latest leader. With <see cref="TimeZone"/>, it only informs operators.</summary>
+    public required string Schedule { get; init; }
+
+    public required string TimeZone { get; init; }
+
+    /// <summary>The first time that no leader has handled. Once it has passed, a run is owed.</summary>
+    public required DateTimeOffset Next { get; init; }
+
+    /// <summary>The <see cref="JobRun.Due"/> of the latest run that succeeded.</summary>
+    public DateTimeOffset? LastSuccess { get; init; }
+
+    public JobRun? Last { get; init; }
+
+    [JsonExtensionData]
+    public Dictionary<string, JsonElement>? UnknownFields { get; set; }
+
+    /// <exception cref="InvalidDataException">The data has another format, or is no record.</exception>
+    public static JobRecord Read(ReadOnlySpan<byte> data)
+    {
+        try
+        {
+            // Another format may give the same fields other types.
+            var format = JsonSerializer.Deserialize(data, JobJson.Default.RecordHeader)?.Format;
+            if (format is not (null or KnownFormat))
+            {
+                throw new InvalidDataException(
+                    $"The record has the format '{format}', but this version knows only {KnownFormat}. Upgrade Quoll.");
+            }
+
+            var record = format is null ? null : JsonSerializer.Deserialize(data, JobJson.Default.JobRecord);
+            return record is { Schedule: not null, TimeZone: not null }
+                ? record
+                : throw Unreadable("It lacks its format, schedule or time zone.");
+        }
+        catch (JsonException e)
+        {
+            throw Unreadable(e.Message);
+        }
+    }
+
+    public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, JobJson.Default.JobRecord);
+
+    private static InvalidDataException Unreadable(string why) =>
+        new($"The record is unreadable. Delete it if it belongs to this job. {why}");
+}
+
+/// <summary>One attempt at a scheduled time, or a time that was missed. Its times are the server's.</summary>
+internal sealed record JobRun
+{
+    /// <summary>The most characters of <see cref="Detail"/> that a leader stores.</summary>
+    public const int MaxDetail = 500;
+
+    public required DateTimeOffset Due { get; init; }
+
+    /// <summary>Counts from 1. A missed time has 0.</summary>
+    public required int Attempt { get; init; }
+
+    /// <summary>The identity of the leader; by default, machine name and process id.</summary>
+    public string? By { get; init; }
+
+    /// <summary>The leader's fencing token. It is stored as text, because JavaScript rounds large numbers.</summary>
+    [JsonNumberHandling(JsonNumberHandling.AllowReadingFromString | JsonNumberHandling.WriteAsString)]
+    public long Token { get; init; }
+
+    public DateTimeOffset? Started { get; init; }
+
+    /// <summary>If the leader of a run has vanished, this is the time at which its successor noticed that.</summary>
+    public DateTimeOffset? Ended { get; init; }
+
+    public required JobOutcome Outcome { get; init; }
+
+    public string? Detail { get; init; }
+
+    [JsonExtensionData]
+    public Dictionary<string, JsonElement>? UnknownFields { get; set; }
+
+    public JobRun End(JobResult result, DateTimeOffset now) => this with
+    {
+        Ended = now,
+        Outcome = result.Outcome,
+        Detail = result.Detail is { Length: > MaxDetail } text ? $"{text[..(MaxDetail - 3)]}..." : result.Detail,
+    };
+}
+
+internal enum JobOutcome
+{
+    Running,
+    Succeeded,
+    Failed,
+
+    /// <summary>The run was cancelled, or its leader has vanished. How much of the work was done is unknown.</summary>
+    Interrupted,
+
+    /// <summary>No copy could start the run within <see cref="JobOptions.MaxDelay"/>.</summary>
+    Missed,
+}

@@ -1,0 +1,93 @@
+using Microsoft.Extensions.Logging;
+using Quoll.Client;
+using Quoll.Recipes;
+using Quoll.Recipes.Queueing;
+
+namespace Quoll.Jobs;
+
+/// <summary>
+/// One copy of a scheduled job, in an application or in the shell. It stands for election until it is stopped, and
+/// runs a <see cref="JobTerm"/> whenever it leads. All its timers use the client's <see cref="TimeProvider"/>.
+/// </summary>
+internal sealed class JobRunner(ZooKeeperClient client, JobPlan plan, JobWork work, ILogger logger)
+{
+    /// <summary>After a failure, a copy stays out of the election, so that a broken host cannot keep the job.</summary>
+    private static readonly TimeSpan Resignation = TimeSpan.FromSeconds(10);
+
+    /// <summary>After a stop, a run has this long to finish.</summary>
+    private static readonly TimeSpan TimeForRun = TimeSpan.FromSeconds(15);
+
+    /// <summary>After a stop, the servers have this long to store an outcome. A .NET host waits 30 seconds.</summary>
+    private static readonly TimeSpan TimeForWrites = TimeSpan.FromSeconds(25);
+
+    /// <summary>The name of this copy in the election and in the record.</summary>
+    public string Identity { get; init; } = new ElectionOptions().Identity;
+
+    /// <summary>
+    /// Returns only after <paramref name="stop"/> has fired, and the current run has ended. It waits for unreachable
+    /// servers. It logs the failures of runs and the refusals of servers, and continues.
+    /// </summary>
+    /// <exception cref="ObjectDisposedException">The client was disposed of before the stop.</exception>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        var clock = client.Options.TimeProvider;
+        var next = plan.Schedule.Describe(plan.Schedule.NextAfter(clock.GetUtcNow()));
+        logger.Scheduled(plan.Path, plan.Schedule.Text, next);
+
+        using var endOfRun = new CancellationTokenSource(Timeout.InfiniteTimeSpan, clock);
+        using var endOfWrites = new CancellationTokenSource(Timeout.InfiniteTimeSpan, clock);
+        using var onStop = stop.Register(() =>
+        {
+            endOfRun.CancelAfter(TimeForRun);
+            endOfWrites.CancelAfter(TimeForWrites);
+        });
+        while (!stop.IsCancellationRequested)
+        {
+            await StandAsync(LeadAsync, stop).ConfigureAwait(false);
+            await Background.PauseAsync(Resignation, clock, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        async Task LeadAsync(LockHandle leadership, CancellationToken over)
+        {
+            logger.Leads(plan.Path, leadership.FencingToken);
+            var term = new JobTerm(client, plan, work, logger, leadership)
+            {
+                Identity = Identity,
+                EndOfRun = endOfRun.Token,
+                EndOfWrites = endOfWrites.Token,
+            };
+            try
+            {
+                await term.RunAsync(over).ConfigureAwait(false);
+            }
+            catch (Exception e) when (leadership.IsLost && (e is OperationCanceledException || IsFromServer(e)))
+            {
+                // The loss has ended a wait or a request.
+            }
+
+            if (leadership.IsLost)
+                logger.LostLead(plan.Path);
+        }
+    }
+
+    private static bool IsFromServer(Exception e) => e is ZooKeeperException or LockLostException;
+
+    // Returns when this copy resigns or stops. After the loss of the lock, the election takes it back at once.
+    private async Task StandAsync(Func<LockHandle, CancellationToken, Task> lead, CancellationToken stop)
+    {
+        try
+        {
+            var election = new LeaderElection(client, plan.LeaderPath, new ElectionOptions { Identity = Identity });
+            await election.RunAsync(lead, stop).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            // The copy was stopped.
+        }
+        catch (Exception e) when (e is InvalidDataException || IsFromServer(e))
+        {
+            logger.CannotLead(plan.Path, e.Message);
+        }
+    }
+}

@@ -1,0 +1,197 @@
+using System.Collections.Concurrent;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Quoll.Client;
+using Quoll.Jobs;
+using Quoll.Recipes;
+using Quoll.Tests.Docs;
+using static Quoll.Tests.Jobs.JobScene;
+
+#pragma warning disable QUOLL002 // One test has an embedded server.
+
+namespace Quoll.Tests.Jobs;
+
+/// <summary>Scheduled jobs in an application's host.</summary>
+public sealed class JobHostTests
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    [Theory]
+    [InlineData("jobs", "@daily", "UTC", 60, 1, "must start with '/'")]
+    [InlineData("/jobs//a", "@daily", "UTC", 60, 1, "not a valid path")]
+    [InlineData("/jobs/a", "0 0 30 2 *", "UTC", 60, 1, "never")]
+    [InlineData("/jobs/a", "@daily", "Mars/Olympus", 60, 1, "Mars/Olympus")]
+    [InlineData("/jobs/a", "@daily", "UTC", 0, 1, "MaxDelay")]
+    [InlineData("/jobs/a", "@daily", "UTC", 60, 0, "Attempts")]
+    [InlineData("/jobs/taken", "@daily", "UTC", 60, 1, "Another job")]
+    public void A_wrong_setting_is_refused_before_there_is_a_host(
+        string path, string schedule, string zone, int maxDelay, int attempts, string cause)
+    {
+        var services = new ServiceCollection().AddScheduledJob<Scoped>("/jobs/taken", "@hourly");
+        var before = services.Count;
+        var delay = TimeSpan.FromSeconds(maxDelay);
+        var options = new JobOptions { TimeZone = zone, MaxDelay = delay, Attempts = attempts };
+
+        var refusal = Assert.Throws<ArgumentException>(() => services.AddScheduledJob<Scoped>(path, schedule, options));
+
+        Assert.Contains(cause, refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(before, services.Count);
+    }
+
+    [Fact]
+    public async Task One_class_runs_under_several_paths_and_clients_with_a_scope_for_each_run()
+    {
+        await using var scene = await StartAsync();
+        var story = new Story();
+        using var host = Build(scene, story, services => services
+            .AddKeyedSingleton("other", (_, _) => scene.Zk.CreateClient(
+                options => options with { ConnectionString = $"{options.ConnectionString}/other" }))
+            .AddScheduledJob<Scoped>("/jobs/a", EachMinute)
+            .AddScheduledJob<Scoped>("/jobs/b", Daily)
+            .AddScheduledJob<Scoped>("/jobs/a", "31 2 * * *", key: "other"));
+        await StartHostAsync(scene, host, "/jobs/a", "/jobs/b", "/other/jobs/a");
+
+        scene.AdvanceTo("02:31:01");
+
+        Assert.Equal(["/jobs/a 02:30", "/jobs/a 02:31", "/jobs/a 02:31", "/jobs/b 02:30"], story.Runs.Order());
+        Assert.Equal(At("02:31"), (await RecordAsync(scene.Admin, "/other/jobs/a")).LastSuccess);
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_job_that_cannot_be_created_fails_and_the_host_goes_on()
+    {
+        await using var scene = await StartAsync();
+        using var host = Build(scene, null, services => services.AddScheduledJob<Scoped>("/jobs/a", EachMinute));
+        await StartHostAsync(scene, host, "/jobs/a");
+
+        scene.AdvanceTo("02:31:01");
+
+        var last = (await RecordAsync(scene.Admin, "/jobs/a")).Last!;
+        Assert.Equal((At("02:31"), JobOutcome.Failed), (last.Due, last.Outcome));
+        Assert.Contains(nameof(Story), last.Detail, StringComparison.Ordinal);
+        await host.StopAsync();
+    }
+
+    // The host stops the last service first, and waits for it.
+    [Fact]
+    public async Task All_jobs_of_a_host_stop_at_the_same_time()
+    {
+        await using var scene = await StartAsync();
+        var story = new Story();
+        using var host = Build(scene, story, services => services
+            .AddScheduledJob<Scoped>("/jobs/later", "31 2 * * *")
+            .AddScheduledJob<Endless>("/jobs/a", Daily)
+            .AddScheduledJob<Endless>("/jobs/b", Daily));
+        await StartHostAsync(scene, host, "/jobs/later", "/jobs/a", "/jobs/b");
+        scene.AdvanceTo("02:30:50");
+
+        var stopped = host.StopAsync();
+        scene.AdvanceTo("02:31:05");
+
+        await stopped.WaitAsync(Patience);
+        Assert.Empty(story.Runs);
+        Assert.Equal(JobOutcome.Interrupted, (await RecordAsync(scene.Admin, "/jobs/a")).Last!.Outcome);
+        Assert.Equal(JobOutcome.Interrupted, (await RecordAsync(scene.Admin, "/jobs/b")).Last!.Outcome);
+    }
+
+    [Fact]
+    [Trait(Tier.Trait, Tier.Extended)]
+    public async Task An_embedded_server_stores_the_outcome_of_a_run_that_ends_during_the_stop()
+    {
+        var story = new Story();
+        var builder = WebApplication.CreateSlimBuilder(
+            ["--environment=Development", "--hostBuilder:reloadConfigOnChange=false"]);
+        builder.Logging.ClearProviders();
+        OwnServer.Isolate(builder.WebHost.UseUrls("http://127.0.0.1:0"));
+        var directory = builder.Configuration["Quoll:dataDir"]!;
+        builder.Services.AddSingleton(story).AddScheduledJob<UntilStop>("/jobs/a", "@every_second");
+        builder.Services.AddQuollServer(builder.Configuration.GetSection("Quoll"));
+        try
+        {
+            await using var app = builder.Build();
+            await app.StartAsync();
+            await story.Began.Task.WaitAsync(Patience);
+
+            await app.StopAsync();
+
+            var record = await RecordAsync(app.Services.GetRequiredService<ZooKeeperClient>(), "/jobs/a");
+            Assert.Equal(JobOutcome.Succeeded, record.Last!.Outcome);
+        }
+        finally
+        {
+            Directory.Delete(directory, recursive: true);
+        }
+    }
+
+    private static IHost Build(JobScene scene, Story? story, Action<IServiceCollection> addJobs)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton(_ => scene.Zk.CreateClient());
+        if (story is not null)
+            builder.Services.AddSingleton(story);
+        addJobs(builder.Services);
+        return builder.Build();
+    }
+
+    private static async Task StartHostAsync(JobScene scene, IHost host, params string[] jobs)
+    {
+        await host.StartAsync();
+        foreach (var job in jobs)
+        {
+            var record = await scene.Admin.ExistsAndWatchAsync($"{job}/record");
+            using var watch = record.Watch;
+            if (record.Value is null)
+                await watch.Changed.WaitAsync(Patience);
+        }
+    }
+
+    private static async Task<JobRecord> RecordAsync(ZooKeeperClient client, string job) =>
+        JobRecord.Read((await client.GetAsync($"{job}/record")).Data);
+
+    private static Task UntilAsync(CancellationToken fires)
+    {
+        var fired = new TaskCompletionSource();
+        fires.Register(fired.SetResult);
+        return fired.Task;
+    }
+
+    private sealed class Story
+    {
+        public ConcurrentQueue<string> Runs { get; } = new();
+
+        public TaskCompletionSource Began { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+
+    /// <summary>Reports its run only when its scope ends.</summary>
+    private sealed class Scoped(Story story) : IScheduledJob, IDisposable
+    {
+        private string _runs = "";
+
+        public Task ExecuteAsync(DateTimeOffset due, LockHandle leadership, CancellationToken cancellationToken)
+        {
+            _runs += $"{leadership.Path.Split("/leader/")[0]} {due:HH:mm}";
+            return Task.CompletedTask;
+        }
+
+        public void Dispose() => story.Runs.Enqueue(_runs);
+    }
+
+    private sealed class Endless : IScheduledJob
+    {
+        public Task ExecuteAsync(DateTimeOffset due, LockHandle leadership, CancellationToken cancellationToken) =>
+            UntilAsync(cancellationToken);
+    }
+
+    private sealed class UntilStop(Story story, IHostApplicationLifetime application) : IScheduledJob
+    {
+        public Task ExecuteAsync(DateTimeOffset due, LockHandle leadership, CancellationToken cancellationToken)
+        {
+            story.Began.TrySetResult();
+            return UntilAsync(application.ApplicationStopping);
+        }
+    }
+}
