@@ -132,7 +132,7 @@ internal sealed class SimServer
 
     public Instant Clock => new((long)(_simulation.Now / 1000 * _speed));
 
-    public long WallClock => 1_700_000_000_000 + (_simulation.Now / 1000) + ClockError;
+    public long WallClock => Simulation.StartTime + (_simulation.Now / 1000) + ClockError;
 
     /// <summary>Changes the configuration for the next start.</summary>
     public void Configure(Func<PeerOptions, PeerOptions> change) => Options = change(Options);

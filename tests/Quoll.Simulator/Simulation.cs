@@ -10,6 +10,9 @@ namespace Quoll.Simulator;
 /// </summary>
 internal sealed class Simulation
 {
+    /// <summary>The time of all wall clocks when a run begins, in milliseconds since 1970.</summary>
+    public const long StartTime = 1_700_000_000_000;
+
     private const int MaxViolations = 20;
     private readonly PriorityQueue<Event, (long Time, long Sequence)> _events = new();
     private readonly List<string> _violations = [];

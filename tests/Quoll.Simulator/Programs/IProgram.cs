@@ -3,6 +3,9 @@ namespace Quoll.Simulator.Programs;
 /// <summary>A program that several processes run at the same time with the client and its recipes, and its checks.</summary>
 internal interface IProgram
 {
+    /// <summary>True if its processes meet each <see cref="WriteFault"/>. A crashed process starts again.</summary>
+    bool MeetsWriteFaults => false;
+
     /// <summary>Runs the program in one process until it is stopped. An exception is a violation, unless it is this cancellation.</summary>
     Task RunAsync(SimProcess process, CancellationToken stop);
 

@@ -21,12 +21,15 @@ public sealed class ProgramRun
     private readonly List<SimProcess> _processes;
     private readonly Faults _faults;
     private readonly IProgram _program;
+    private readonly Task[] _running = new Task[Processes];
+    private CancellationToken _stop;
+    private bool _isQuiet;
 
     private ProgramRun(int seed, int servers, Func<Simulation, IProgram> program)
     {
         _seed = seed;
         _simulation = new Simulation(seed, servers);
-        _processes = [.. Enumerable.Range(0, Processes).Select(number => new SimProcess(_simulation, number, TimeoutOf(number)))];
+        _processes = [.. Enumerable.Range(0, Processes).Select(NewProcess)];
         _faults = new Faults(_simulation, _processes);
         _program = program(_simulation);
     }
@@ -38,6 +41,12 @@ public sealed class ProgramRun
 
     /// <summary>Faults injected, by kind.</summary>
     public IReadOnlyDictionary<string, int> Faults => _faults.Injected;
+
+    /// <summary>The number of writes that the processes have sent before the last fault.</summary>
+    public int Writes { get; private set; }
+
+    /// <summary>If set, the run has no random faults. This one hits the write with this number, from 1.</summary>
+    public (int Write, WriteFault Kind)? OnlyFault { get; set; }
 
     /// <summary>All programs, by name.</summary>
     internal static IReadOnlyDictionary<string, Func<Simulation, IProgram>> Programs { get; } =
@@ -60,6 +69,7 @@ public sealed class ProgramRun
             ["membership"] = simulation => new MembershipProgram(simulation),
             ["discovery"] = simulation => new DiscoveryProgram(simulation),
             ["partitions"] = simulation => new PartitionProgram(simulation),
+            ["jobs"] = simulation => new JobProgram(simulation),
             ["chaos"] = simulation => new ChaosProgram(
                 new LockProgram(simulation), new ElectionProgram(simulation), new QueueProgram(simulation), new CounterProgram(simulation),
                 new PartitionProgram(simulation), new RegistrationProgram(simulation), new CacheProgram(simulation),
@@ -109,17 +119,43 @@ public sealed class ProgramRun
 
     private static TimeSpan TimeoutOf(int number) => TimeSpan.FromSeconds(number % 2 == 0 ? 4 : 6);
 
+    private SimProcess NewProcess(int number) => new(_simulation, number, TimeoutOf(number))
+    {
+        OnWrite = NextWriteFault,
+        OnCrashed = () =>
+        {
+            _processes[number] = NewProcess(number);
+            _running[number] = ObserveAsync(_processes[number], _stop);
+        },
+    };
+
+    private WriteFault? NextWriteFault()
+    {
+        if (_isQuiet || !_program.MeetsWriteFaults)
+            return null;
+        Writes++;
+        if (!(OnlyFault is { } only ? only.Write == Writes : _simulation.Chance(0.1)))
+            return null;
+        var kind = OnlyFault?.Kind ?? _simulation.AnyOf(Enum.GetValues<WriteFault>());
+        Count($"{kind} at a write");
+        return kind;
+    }
+
     private void RunInside(int milliseconds)
     {
         foreach (var server in _simulation.Servers)
             server.Start();
         Look();
         using var stop = new CancellationTokenSource();
-        var running = _processes.ConvertAll(process => ObserveAsync(process, stop.Token));
+        _stop = stop.Token;
+        foreach (var process in _processes)
+            _running[process.Number] = ObserveAsync(process, _stop);
         var end = _simulation.Now + (milliseconds * 1000L);
         while (_simulation.Now < end && _simulation.Violations.Count == 0)
         {
             _simulation.Run(_simulation.Random.Next(200, 4000));
+            if (OnlyFault is not null)
+                continue;
             if (_simulation.Chance(0.3))
                 HarmProcess();
             else
@@ -127,7 +163,7 @@ public sealed class ProgramRun
         }
 
         if (_simulation.Violations.Count == 0)
-            Finish(stop, running);
+            Finish(stop);
     }
 
     private void Look()
@@ -209,8 +245,9 @@ public sealed class ProgramRun
         }
     }
 
-    private void Finish(CancellationTokenSource stop, List<Task> running)
+    private void Finish(CancellationTokenSource stop)
     {
+        _isQuiet = true;
         _simulation.Run(4_100);
         _faults.End();
         _simulation.Network.Heal();
@@ -221,8 +258,8 @@ public sealed class ProgramRun
         _program.OnQuiet();
         Settle();
         stop.Cancel();
-        if (!_simulation.RunUntil(() => running.TrueForAll(task => task.IsCompleted), Timeout))
-            _simulation.Report($"{running.Count(task => !task.IsCompleted)} processes do not stop");
+        if (!_simulation.RunUntil(() => Array.TrueForAll(_running, task => task.IsCompleted), Timeout))
+            _simulation.Report($"{_running.Count(task => !task.IsCompleted)} processes do not stop");
 
         // Longer than any session lives without its process, so that only the current sessions are left.
         _simulation.Run(15_000);

@@ -37,13 +37,20 @@ internal sealed class SimProcess : TimeProvider, IInterruptible
 
     public ZooKeeperClient Client { get; }
 
+    /// <summary>Called for each write that the process sends. Returns the fault that hits it, if any.</summary>
+    public required Func<WriteFault?> OnWrite { get; init; }
+
+    /// <summary>Called after <see cref="Crash"/>, to start a new process.</summary>
+    public required Action OnCrashed { get; init; }
+
     public bool IsPaused => _simulation.Now < _pausedUntil || _waiting.Count > 0;
 
     public override long TimestampFrequency => 1_000_000;
 
     public override long GetTimestamp() => _simulation.Now;
 
-    public override DateTimeOffset GetUtcNow() => DateTimeOffset.UnixEpoch.AddTicks((_simulation.Now + _clockError) * 10);
+    public override DateTimeOffset GetUtcNow() =>
+        DateTimeOffset.FromUnixTimeMilliseconds(Simulation.StartTime).AddTicks((_simulation.Now + _clockError) * 10);
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
@@ -66,6 +73,17 @@ internal sealed class SimProcess : TimeProvider, IInterruptible
         _simulation.Say($"process {Number} is paused for {microseconds / 1000} ms");
         _pausedUntil = Math.Max(_pausedUntil, _simulation.Now + microseconds);
         _simulation.After(microseconds, Resume);
+    }
+
+    /// <summary>Ends the process. Its timers never fire, and it never connects again.</summary>
+    public void Crash()
+    {
+        if (_pausedUntil == long.MaxValue)
+            return;
+        _simulation.Say($"process {Number} crashes");
+        _pausedUntil = long.MaxValue;
+        Interrupt();
+        OnCrashed();
     }
 
     /// <summary>

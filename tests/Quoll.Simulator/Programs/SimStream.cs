@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Diagnostics;
 using Quoll.Protocol;
 using Quoll.Simulator.Clients;
 
@@ -10,18 +11,20 @@ namespace Quoll.Simulator.Programs;
 /// </summary>
 internal sealed class SimStream : Stream, ISimClient
 {
+    private readonly Simulation _simulation;
     private readonly SimProcess _process;
     private readonly SimConnection _connection;
     private readonly bool _eventsLackZxids;
     private readonly List<byte> _sent = [];
     private readonly Queue<byte> _received = new();
+    private (int Xid, WriteFault Kind)? _fault;
     private TaskCompletionSource? _reader;
     private bool _greeted;
     private bool _ended;
 
     public SimStream(Simulation simulation, SimServer server, SimProcess process)
     {
-        _process = process;
+        (_simulation, _process) = (simulation, process);
         _eventsLackZxids = simulation.Traits.EventsLackZxids;
         _connection = new SimConnection(simulation, server, this);
     }
@@ -47,22 +50,12 @@ internal sealed class SimStream : Stream, ISimClient
         End();
     }
 
-    void ISimClient.OnFrame(byte[] frame) => _process.Do(() =>
+    void ISimClient.OnFrame(byte[] frame)
     {
-        if (_process.LosesFrame())
-        {
-            Break();
-            return;
-        }
-
-        Span<byte> length = stackalloc byte[4];
-        BinaryPrimitives.WriteInt32BigEndian(length, frame.Length);
-        foreach (var part in length)
-            _received.Enqueue(part);
-        foreach (var part in _eventsLackZxids ? WithoutEventZxid(frame) : frame)
-            _received.Enqueue(part);
-        Wake();
-    });
+        var isHit = _fault?.Xid == BinaryPrimitives.ReadInt32BigEndian(frame);
+        if (!isHit || Strike())
+            _process.Do(() => Receive(frame));
+    }
 
     void ISimClient.OnLost(SimConnection connection) => _process.Do(End);
 
@@ -93,7 +86,7 @@ internal sealed class SimStream : Stream, ISimClient
             var frame = _sent.GetRange(4, length).ToArray();
             _sent.RemoveRange(0, 4 + length);
             if (_greeted)
-                _connection.Send(frame, _ => { }, _ => { });
+                Send(frame);
             else
                 _connection.Connect(frame);
             _greeted = true;
@@ -118,6 +111,65 @@ internal sealed class SimStream : Stream, ISimClient
     {
         Break();
         base.Dispose(disposing);
+    }
+
+    private void Send(byte[] frame)
+    {
+        var operation = (OpCode)BinaryPrimitives.ReadInt32BigEndian(frame.AsSpan(4));
+        var isWrite = operation is OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateIfNotExists
+            or OpCode.SetData or OpCode.Delete or OpCode.Multi;
+        if (isWrite && _process.OnWrite() is { } kind && _fault is null)
+        {
+            _simulation.Say($"process {_process.Number}: {kind} at its {operation}");
+            _fault = (BinaryPrimitives.ReadInt32BigEndian(frame), kind);
+            if (kind is WriteFault.CrashBefore or WriteFault.RequestLost)
+            {
+                // The client is in the middle of its write, so it notices the fault in a later step.
+                _connection.Close();
+                _simulation.After(0, () => Strike());
+            }
+        }
+
+        _connection.Send(frame, _ => { }, _ => { });
+    }
+
+    // Returns true if the reply still reaches the process.
+    private bool Strike()
+    {
+        var kind = _fault!.Value.Kind;
+        _fault = null;
+        switch (kind)
+        {
+            case WriteFault.CrashBefore or WriteFault.CrashAfter:
+                _process.Crash();
+                return false;
+            case WriteFault.RequestLost or WriteFault.ReplyLost:
+                _connection.Close();
+                _process.Do(End);
+                return false;
+            case WriteFault.PauseBeforeReply:
+                _process.Pause(_simulation.Between(2_000_000, 10_000_000));
+                return true;
+            default:
+                throw new UnreachableException($"no meaning for {kind}");
+        }
+    }
+
+    private void Receive(byte[] frame)
+    {
+        if (_process.LosesFrame())
+        {
+            Break();
+            return;
+        }
+
+        Span<byte> length = stackalloc byte[4];
+        BinaryPrimitives.WriteInt32BigEndian(length, frame.Length);
+        foreach (var part in length)
+            _received.Enqueue(part);
+        foreach (var part in _eventsLackZxids ? WithoutEventZxid(frame) : frame)
+            _received.Enqueue(part);
+        Wake();
     }
 
     // Changes a copy, because the simulation's checks may keep the frame.

@@ -32,6 +32,7 @@ public sealed class ProgramTests
     [Theory]
     [InlineData("requests")]
     [InlineData("gathering")]
+    [InlineData("jobs")]
     [InlineData("chaos", Traits = [Tier.Trait, Tier.Extended])]
     public void The_same_seed_gives_the_same_run_of_a_program(string program)
     {
