@@ -4,8 +4,8 @@ using Quoll.Cli.Platform;
 namespace Quoll.Cli;
 
 /// <summary>
-/// Handles Ctrl+C and SIGTERM. The first signal cancels the running command, so that it can release its locks and its session. A second one
-/// ends the process at once, unless another handler catches it.
+/// Handles Ctrl+C and SIGTERM. The first signal cancels the running command, so that it can release its locks and its
+/// session. A second one ends the process at once, unless a job runs or another handler catches it.
 /// </summary>
 internal sealed class EndSignals : IDisposable
 {
@@ -13,6 +13,7 @@ internal sealed class EndSignals : IDisposable
     private readonly CancellationTokenSource _all = new();
     private readonly PosixSignalRegistration[] _registrations;
     private CancellationTokenSource? _part;
+    private JobProtection? _protection;
     private bool _isOver;
 
     public EndSignals()
@@ -26,6 +27,9 @@ internal sealed class EndSignals : IDisposable
             PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal),
         ];
     }
+
+    /// <summary>The instance of the running program.</summary>
+    public static EndSignals OfProcess => field ??= new EndSignals();
 
     /// <summary>Cancelled when the whole program must end.</summary>
     public CancellationToken Stop => _all.Token;
@@ -43,6 +47,18 @@ internal sealed class EndSignals : IDisposable
         {
             Set(outer);
         }
+    }
+
+    /// <summary>
+    /// Keeps signals from ending this process, which would leave a job running without its lock. Until the result is
+    /// disposed of, SIGHUP and SIGQUIT act as SIGTERM, repeated signals have no effect, and neither have those such as
+    /// SIGUSR1. A signal that the process has inherited as ignored stays ignored.
+    /// </summary>
+    /// <param name="note">Receives one line at the first repeated signal.</param>
+    public IDisposable ProtectJob(Action<string> note)
+    {
+        lock (_gate)
+            return _protection = new JobProtection(this, _protection, note);
     }
 
     public void Dispose()
@@ -66,15 +82,59 @@ internal sealed class EndSignals : IDisposable
 
     private void OnSignal(PosixSignalContext context)
     {
+        JobProtection? protection;
         lock (_gate)
         {
             var told = context.Signal == PosixSignal.SIGINT && _part is not null ? _part : _all;
-            if (_isOver || told.IsCancellationRequested)
+            if (_isOver)
                 return;
-            context.Cancel = true;
+            if (!told.IsCancellationRequested)
+            {
+                // Cancel asynchronously, so that no callback runs under the lock.
+                context.Cancel = true;
+                _ = told.CancelAsync();
+                return;
+            }
 
-            // Cancel asynchronously, so that no callback runs under the lock.
-            _ = told.CancelAsync();
+            protection = _protection;
+        }
+
+        protection?.IgnoreRepeat(context);
+    }
+
+    private sealed class JobProtection(EndSignals signals, JobProtection? outer, Action<string> note) : IDisposable
+    {
+        // These are handlers, because a job would inherit an ignored signal.
+        private readonly PosixSignalRegistration[] _registrations =
+        [
+            PosixSignalRegistration.Create(PosixSignal.SIGHUP, signals.OnSignal),
+            PosixSignalRegistration.Create(PosixSignal.SIGQUIT, signals.OnSignal),
+            .. ProcessSignals.Incidental()
+                .Select(signal => PosixSignalRegistration.Create(signal, context => context.Cancel = true)),
+        ];
+
+        private int _repeats;
+
+        public void IgnoreRepeat(PosixSignalContext context)
+        {
+            context.Cancel = true;
+            try
+            {
+                if (Interlocked.Increment(ref _repeats) == 1)
+                    note("Waiting for the job to end. Further signals are ignored until then.");
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                // Standard error is closed, as after a hang-up. The exception would end the process.
+            }
+        }
+
+        public void Dispose()
+        {
+            lock (signals._gate)
+                signals._protection = outer;
+            foreach (var registration in _registrations)
+                registration.Dispose();
         }
     }
 }

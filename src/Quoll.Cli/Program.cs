@@ -3,10 +3,12 @@ using Quoll.Cli.Platform;
 using Quoll.Cli.Shell;
 using Quoll.Protocol.Platform;
 
+InheritedState.Record();
+ProcessSignals.StopIgnoringChildren();
 SocketSettings.Apply();
 SystemTls.EnsureHome();
 SystemTerminal.EnableEscapeCodes();
-using var signals = new EndSignals();
+using var signals = EndSignals.OfProcess;
 if (args is [ZkCliMode.Switch, .. var words])
     return await ZkCliMode.StartAsync(words, signals);
 return await QuollCommand.RunAsync(QuollCommand.Create(signals), CommandWords.InOrder(args), signals.Stop);

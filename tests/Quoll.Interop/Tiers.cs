@@ -53,7 +53,7 @@ internal sealed class Tiers(IXunitTestAssembly assembly) : XunitTestFrameworkDis
         "Security.InitEnsembleTests.Recipes_work*", "Security.InitEnsembleTests.A_client_uses_a_guessed_address*",
         "Security.NewMachineTests.*", "Security.TlsEnsembleTests.Each_server_can_be_elected*",
         "Security.TlsMemoryTests.*",
-        "Shell.MemberListTests.*",
+        "Shell.ElectOutageTests.*", "Shell.JobSignalTests.*cannot_write*", "Shell.MemberListTests.*",
     ];
 
     public static bool Matches(string pattern, string test) =>

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 
 namespace Quoll.Cli.Platform;
@@ -12,38 +10,28 @@ namespace Quoll.Cli.Platform;
 internal sealed class JobProcesses : IDisposable
 {
     private const int SetChildSubreaper = 36;
-    private const int AnyChild = 0;
-    private const int OneChild = 1;
-    private const int ExitedNoHang = 0x4 | 0x1;
-    private const int LeaveWaitable = 0x1000000;
 
     /// <summary>The descendants of an earlier job, or of a script that has replaced itself with this program.</summary>
     private readonly HashSet<(int Id, long StartTime)> _strangers;
     private readonly int _session;
-    private readonly int _programId;
-    private readonly PosixSignalRegistration _reaping;
 
     /// <summary>The sessions of the job's processes when it was asked to stop.</summary>
     private HashSet<int> _sessionsAtStop = [];
 
     /// <summary>The sessions of the signalled processes, which do not become daemons when their parents die.</summary>
     private readonly HashSet<int> _signalledSessions = [];
-    private int _reaped;
 
     [SupportedOSPlatform("linux")]
-    public JobProcesses(ProcessStartInfo start)
+    public JobProcesses(ProgramStart start)
     {
         var all = ProcessEntry.Enumerate().ToList();
         _session = all.Single(process => process.Id == Environment.ProcessId).Session;
         _strangers = [.. Descendants(all, _ => true).Select(process => (process.Id, process.StartTime))];
         AdoptsOrphans = ProcessCalls.ProcessControl(SetChildSubreaper, 1, 0, 0, 0) == 0;
-        Program = Process.Start(start)!;
-        _programId = Program.Id;
-        _reaping = PosixSignalRegistration.Create(PosixSignal.SIGCHLD, _ => ReapAdopted());
-        ReapAdopted();
+        Program = IChildProcess.Start(start);
     }
 
-    public Process Program { get; }
+    public IChildProcess Program { get; }
 
     /// <summary>False if the system refuses that, as some sandboxes and emulators do.</summary>
     public bool AdoptsOrphans { get; }
@@ -54,10 +42,11 @@ internal sealed class JobProcesses : IDisposable
     {
         get
         {
-            var reaped = Volatile.Read(ref _reaped);
-            var isListed = List().Count > 0;
+            if (!Program.Exit.IsCompleted)
+                return true;
             ReapAdopted();
-            return isListed || Volatile.Read(ref _reaped) != reaped;
+            var isListed = List().Count > 0;
+            return ReapAdopted() || isListed;
         }
     }
 
@@ -77,15 +66,24 @@ internal sealed class JobProcesses : IDisposable
 
         // An orphan is killed as soon as it is read: by the end of a listing, it may have started a successor.
         var orphans = ProcessEntry.Enumerate().Where(process => process.Parent == Environment.ProcessId);
-        foreach (var process in orphans.Where(process => process.Id != _programId && IsOfJob(process)))
+        foreach (var process in orphans.Where(process => process.Id != Program.Id && IsOfJob(process)))
             _ = ProcessCalls.Signal(process.Id, ProcessSignals.Kill);
     }
 
     public void Dispose()
     {
         _ = ProcessCalls.ProcessControl(SetChildSubreaper, 0, 0, 0, 0);
-        _reaping.Dispose();
+        Program.Dispose();
         ReapAdopted();
+    }
+
+    // True if any had exited. While the program runs, its own thread reaps them.
+    private static bool ReapAdopted()
+    {
+        var hasReaped = false;
+        while (ProcessCalls.ReapAny(out _) > 0)
+            hasReaped = true;
+        return hasReaped;
     }
 
     // Parents come before their children. The children of a process that is left out are left out, too.
@@ -112,28 +110,10 @@ internal sealed class JobProcesses : IDisposable
     // the program: su runs its command in a new session, and passes SIGTERM on only to its leader.
     private bool IsDaemon(ProcessEntry process)
     {
-        if (process.Parent != Environment.ProcessId || process.Session == _session || process.Session == _programId)
+        if (process.Parent != Environment.ProcessId || process.Session == _session || process.Session == Program.Id)
             return false;
         if (_signalledSessions.Contains(process.Session))
             return false;
         return !_sessionsAtStop.Contains(process.Session) || ProcessEntry.Runs(process.Session);
-    }
-
-    // .NET reaps the program, and ends this process if somebody else has done that.
-    private void ReapAdopted()
-    {
-        // A siginfo_t has 128 bytes. The child's id follows three numbers, at the alignment of a pointer.
-        Span<int> info = stackalloc int[32];
-        var idAt = IntPtr.Size == 8 ? 4 : 3;
-        while (true)
-        {
-            info.Clear();
-            if (ProcessCalls.WaitForChild(AnyChild, 0, info, ExitedNoHang | LeaveWaitable) != 0)
-                return;
-            if (info[idAt] == 0 || info[idAt] == _programId)
-                return;
-            Interlocked.Increment(ref _reaped);
-            _ = ProcessCalls.WaitForChild(OneChild, info[idAt], info, ExitedNoHang);
-        }
     }
 }

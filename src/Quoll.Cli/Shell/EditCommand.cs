@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.ComponentModel;
-using System.Diagnostics;
 using System.Text.Json;
 using Quoll.Cli.Platform;
 using Quoll.Client;
@@ -29,7 +28,7 @@ internal static class EditCommand
             try
             {
                 await File.WriteAllTextAsync(file, before, invocation.Stop);
-                await RunEditorAsync(file, invocation.Stop);
+                await RunEditorAsync(file, shell, invocation.Stop);
                 isWritten = true;
                 var edited = ZnodeBytes.Read(WithoutAddedNewline(await File.ReadAllTextAsync(file, invocation.Stop), before), format);
                 var isChanged = !edited.AsSpan().SequenceEqual(znode.Data);
@@ -87,17 +86,19 @@ internal static class EditCommand
         return edited is [.., '\r', '\n'] && !before.EndsWith('\r') ? edited[..^2] : edited[..^1];
     }
 
-    private static async Task RunEditorAsync(string file, CancellationToken stop)
+    private static async Task RunEditorAsync(string file, ShellContext shell, CancellationToken stop)
     {
         // $EDITOR may contain arguments.
         var editor = Environment.GetEnvironmentVariable("EDITOR");
         var words = LineWords.Split(string.IsNullOrWhiteSpace(editor) ? SystemTerminal.DefaultEditor : editor);
         try
         {
-            using var process = Process.Start(new ProcessStartInfo(words[0], [.. words.Skip(1), file]))!;
-            await process.WaitForExitAsync(stop);
-            if (process.ExitCode != 0)
-                throw new ShellException($"{words[0]} exited with code {process.ExitCode}: nothing was changed.");
+            var files = ProgramSearch.Find(words[0], [ProgramSearch.OwnFolder], shell.Console.Note);
+            var start = new ProgramStart(files, [.. words, file], shell.IsInteractive && shell.Console.IsTerminal);
+            using var process = IChildProcess.Start(start);
+            var code = await process.Exit.WaitAsync(stop);
+            if (code != 0)
+                throw new ShellException($"{words[0]} exited with code {code}: nothing was changed.");
         }
         catch (Win32Exception e)
         {

@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Diagnostics;
 using System.Globalization;
 using Quoll.Cli.Platform;
 using Quoll.Recipes;
@@ -16,41 +15,56 @@ internal sealed class LockedJob : IDisposable
     private static readonly TimeSpan SignalDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly LockHandle _held;
-    private readonly Process _program;
+    private readonly IChildProcess _program;
 
     /// <summary>Null if the system cannot list them. Then only the program's own end is awaited.</summary>
     private readonly JobProcesses? _processes;
 
-    private LockedJob(LockHandle held, ProcessStartInfo start)
+    private LockedJob(LockHandle held, ProgramStart start)
     {
         _held = held;
         _processes = ProcessEntry.CanList ? new JobProcesses(start) : null;
-        _program = _processes?.Program ?? Process.Start(start)!;
+        _program = _processes?.Program ?? IChildProcess.Start(start);
     }
 
-    private bool HasProcesses => !_program.HasExited || _processes?.MayRun == true;
+    private bool HasProcesses => _processes?.MayRun ?? !_program.Exit.IsCompleted;
 
-    /// <returns>The program's exit code; null if the lock was lost, and the job was stopped.</returns>
+    /// <summary>Runs a job until its program ends, the lock is lost, or the caller stops it.</summary>
+    /// <remarks>Call <see cref="EndSignals.ProtectJob"/> first, or a signal can leave the job running.</remarks>
+    /// <param name="held">The lock, which the caller releases afterwards.</param>
+    /// <param name="command">The program and its arguments.</param>
+    /// <param name="shell">Its console gets the warnings.</param>
+    /// <param name="variables">Environment variables for the program, besides those that describe the lock.</param>
+    /// <param name="stop">Stops the job.</param>
+    /// <exception cref="UsageException">The program cannot be started.</exception>
     /// <exception cref="ShellException">Some processes of the job could not be stopped.</exception>
-    public static async Task<int?> RunAsync(LockHandle held, string[] command, Invocation invocation)
+    public static async Task<LockedJobResult> RunAsync(
+        LockHandle held, string[] command, ShellContext shell, IEnumerable<KeyValuePair<string, string>> variables,
+        CancellationToken stop)
     {
-        var stop = invocation.Stop;
-        var start = new ProcessStartInfo(command[0], command[1..]);
-        start.Environment["QUOLL_FENCING_TOKEN"] = held.FencingToken.ToString(CultureInfo.InvariantCulture);
-        start.Environment["QUOLL_PATH"] = held.Path;
         try
         {
+            var files = ProgramSearch.Find(command[0], [ProgramSearch.OwnFolder, "."], shell.Console.Note);
+            var start = new ProgramStart(files, command, shell.IsInteractive && shell.Console.IsTerminal)
+            {
+                Variables = new Dictionary<string, string>(variables)
+                {
+                    ["QUOLL_FENCING_TOKEN"] = held.FencingToken.ToString(CultureInfo.InvariantCulture),
+                    ["QUOLL_PATH"] = held.Path,
+                },
+            };
             using var job = new LockedJob(held, start);
             if (job._processes is { AdoptsOrphans: false })
             {
-                invocation.Console.Note("Warning: this system refuses PR_SET_CHILD_SUBREAPER, so children that outlive "
+                shell.Console.Note("Warning: this system refuses PR_SET_CHILD_SUBREAPER, so children that outlive "
                     + $"{command[0]} cannot be stopped. In a script, start the job with exec.");
             }
 
             if (await job.EndsByItselfAsync(stop))
-                return job._program.ExitCode;
+                return new LockedJobResult(LockedJobEnd.ByItself, await job._program.Exit);
             await job.StopAsync();
-            return stop.IsCancellationRequested ? job._program.ExitCode : null;
+            var end = stop.IsCancellationRequested ? LockedJobEnd.Stopped : LockedJobEnd.LockLost;
+            return new LockedJobResult(end, await job._program.Exit);
         }
         catch (Win32Exception e)
         {
@@ -58,11 +72,7 @@ internal sealed class LockedJob : IDisposable
         }
     }
 
-    public void Dispose()
-    {
-        _processes?.Dispose();
-        _program.Dispose();
-    }
+    public void Dispose() => ((IDisposable?)_processes ?? _program).Dispose();
 
     private static async Task<bool> CompletesAsync(Task wait)
     {
@@ -76,7 +86,7 @@ internal sealed class LockedJob : IDisposable
     private async Task<bool> EndsByItselfAsync(CancellationToken stop)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(_held.Lost, stop);
-        return await CompletesAsync(_program.WaitForExitAsync(end.Token))
+        return await CompletesAsync(_program.Exit.WaitAsync(end.Token))
             && (!HasProcesses || await CompletesAsync(Task.Delay(SignalDelay, stop)));
     }
 
@@ -92,7 +102,7 @@ internal sealed class LockedJob : IDisposable
 
         _processes?.BeginStop();
         ProcessSignals.TryAskToEnd(_program);
-        if (await CompletesAsync(_program.WaitForExitAsync(deadline.Token)))
+        if (await CompletesAsync(_program.Exit.WaitAsync(deadline.Token)))
         {
             _processes?.Terminate();
             if (await CompletesAsync(UntilGoneAsync(null, deadline.Token)))
@@ -106,8 +116,8 @@ internal sealed class LockedJob : IDisposable
     {
         if (_processes is null)
         {
-            _program.Kill(entireProcessTree: true);
-            await _program.WaitForExitAsync();
+            _program.Kill();
+            await _program.Exit;
             return;
         }
 

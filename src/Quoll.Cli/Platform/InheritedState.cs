@@ -1,0 +1,39 @@
+using System.Collections;
+using System.Runtime.InteropServices;
+using System.Text;
+
+namespace Quoll.Cli.Platform;
+
+/// <summary>What this process got from its caller, and passes on to the programs that it starts.</summary>
+internal sealed class InheritedState
+{
+    private static InheritedState? _recorded;
+
+    public static InheritedState OfProcess => _recorded ??= new InheritedState();
+
+    /// <summary>The environment in its order, with entries of the form <c>NAME=value</c>.</summary>
+    public IReadOnlyList<byte[]> Variables { get; } = ReadVariables();
+
+    /// <summary>Null if standard input is no terminal, or the system is not Linux.</summary>
+    public TerminalModes? Terminal { get; } = TerminalModes.Read();
+
+    /// <summary>Call this before the program sets a variable of its own, or reads a key.</summary>
+    public static void Record() => _recorded = new InheritedState();
+
+    // .NET's copy of the environment has lost the order, and all bytes that are not valid UTF-8.
+    private static unsafe List<byte[]> ReadVariables()
+    {
+        var entries = new List<byte[]>();
+        if (OperatingSystem.IsLinux()
+            && NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "environ", out var table))
+        {
+            for (var entry = *(byte***)table; entry != null && *entry != null; entry++)
+                entries.Add(MemoryMarshal.CreateReadOnlySpanFromNullTerminated(*entry).ToArray());
+            return entries;
+        }
+
+        foreach (DictionaryEntry entry in Environment.GetEnvironmentVariables())
+            entries.Add(Encoding.UTF8.GetBytes($"{entry.Key}={entry.Value}"));
+        return entries;
+    }
+}

@@ -1,0 +1,48 @@
+using System.ComponentModel;
+
+namespace Quoll.Cli.Platform;
+
+/// <summary>Finds a program as <c>execvp</c> does. .NET would prefer files in its own and the current folder.</summary>
+internal static class ProgramSearch
+{
+    private const string DefaultPath = "/bin:/usr/bin";
+    private const int Exists = 0;
+    private const int Executable = 1;
+
+    /// <summary>The folder of this program.</summary>
+    public static string OwnFolder => Path.GetDirectoryName(Environment.ProcessPath) ?? AppContext.BaseDirectory;
+
+    /// <summary>Returns the files to try, in order. There is at least one. Windows searches by itself.</summary>
+    /// <param name="name">The program, as the user has written it.</param>
+    /// <param name="lastResorts">Folders that are searched only if <c>execvp</c> would find no file.</param>
+    /// <param name="warn">Receives a warning if the file is in one of these.</param>
+    /// <exception cref="Win32Exception">No file has this name.</exception>
+    public static string[] Find(string name, string[] lastResorts, Action<string> warn)
+    {
+        if (OperatingSystem.IsWindows())
+            return [name];
+
+        // A file that cannot be executed is tried last, so that its error is reported.
+        var isPath = name.Length == 0 || name.Contains('/', StringComparison.Ordinal);
+        var places = isPath ? [name] : OnPath(name);
+        string[] found = [.. places.Where(file => Allows(file, Exists)).OrderBy(file => !Allows(file, Executable))];
+        if (found.Length > 0)
+            return found;
+
+        if (lastResorts.Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists) is not { } other)
+            return isPath ? [name] : throw new Win32Exception(ProcessCalls.NoSuchFile);
+        var fullPath = Path.GetFullPath(other);
+        warn($"Warning: running {fullPath}, although a shell would not find {name}. Write the full path instead.");
+        return [fullPath];
+    }
+
+    // An empty entry stands for the current folder.
+    private static string[] OnPath(string name) =>
+    [
+        .. (Environment.GetEnvironmentVariable("PATH") ?? DefaultPath).Split(':')
+            .Select(folder => folder.Length == 0 ? name : $"{folder}/{name}"),
+    ];
+
+    // .NET would remove ".." from the path, which is wrong after a link.
+    private static bool Allows(string file, int use) => ProcessCalls.Access(file, use) == 0;
+}
