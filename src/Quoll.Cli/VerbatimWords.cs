@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Parsing;
-using System.Text.Unicode;
+using Quoll.Cli.Platform;
 
 namespace Quoll.Cli;
 
@@ -13,8 +13,6 @@ namespace Quoll.Cli;
 /// <remarks>The messages name only the beginning of a word, because the rest may be a secret.</remarks>
 internal sealed class VerbatimWords
 {
-    private const string OwnArguments = "/proc/self/cmdline";
-
     private readonly ParseResult _parsed;
     private readonly Argument? _argument;
 
@@ -81,8 +79,8 @@ internal sealed class VerbatimWords
     };
 
     // .NET replaces invalid bytes in the program's arguments with U+FFFD, which may also occur in valid text.
-    private static bool HasLostBytes(string word) => word.Contains('\uFFFD', StringComparison.Ordinal)
-        && File.Exists(OwnArguments) && !Utf8.IsValid(File.ReadAllBytes(OwnArguments));
+    private static bool HasLostBytes(string word) =>
+        word.Contains('\uFFFD', StringComparison.Ordinal) && InheritedState.HasArgumentThatIsNotUtf8();
 
     private IEnumerable<ParsedWord> OptionsBehindProgram() =>
         IsJob ? _words.SkipWhile(word => !word.IsArgument).Where(IsOption) : [];

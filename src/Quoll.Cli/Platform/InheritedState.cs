@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Runtime.InteropServices;
 using System.Text;
+using System.Text.Unicode;
 
 namespace Quoll.Cli.Platform;
 
@@ -19,6 +20,13 @@ internal sealed class InheritedState
 
     /// <summary>Call this before the program sets a variable of its own, or reads a key.</summary>
     public static void Record() => _recorded = new InheritedState();
+
+    /// <summary>False if the system cannot tell.</summary>
+    public static bool HasArgumentThatIsNotUtf8()
+    {
+        const string Arguments = "/proc/self/cmdline";
+        return File.Exists(Arguments) && !Utf8.IsValid(File.ReadAllBytes(Arguments));
+    }
 
     // .NET's copy of the environment has lost the order, and all bytes that are not valid UTF-8.
     private static unsafe List<byte[]> ReadVariables()
