@@ -16,7 +16,7 @@ internal static class CommandGroups
         ("Access and quotas", "getAcl setAcl moveacl addauth whoami listquota setquota delquota"),
         ("Operate servers", "init sessions health reload leader balance config reconfig replace rejoin bench"),
         ("Backups and files", "backup restore undelete history export import log snapshot purge toolkit"),
-        ("Scripts", "lock elect completion"),
+        ("Scripts", "lock elect cron completion"),
         ("The prompt", "pwd connect close redo printwatches removewatches version help quit"),
     ];
 

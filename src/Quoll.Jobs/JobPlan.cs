@@ -12,7 +12,7 @@ internal sealed record JobPlan(string Path, JobSchedule Schedule, TimeSpan MaxDe
     public const string RecordName = "record";
 
     /// <summary>No run starts exactly on time, so with a much lower limit all runs would be missed.</summary>
-    private static readonly TimeSpan LowestMaxDelay = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan LowestMaxDelay = TimeSpan.FromSeconds(1);
 
     public string LeaderPath => $"{Path}/{LeaderName}";
 

@@ -15,7 +15,7 @@ internal sealed class JobRunner(ZooKeeperClient client, JobPlan plan, JobWork wo
     private static readonly TimeSpan Resignation = TimeSpan.FromSeconds(10);
 
     /// <summary>After a stop, a run has this long to finish.</summary>
-    private static readonly TimeSpan TimeForRun = TimeSpan.FromSeconds(15);
+    public static readonly TimeSpan TimeForRun = TimeSpan.FromSeconds(15);
 
     /// <summary>After a stop, the servers have this long to store an outcome. A .NET host waits 30 seconds.</summary>
     private static readonly TimeSpan TimeForWrites = TimeSpan.FromSeconds(25);

@@ -13,6 +13,7 @@ internal static class ShellCommands
         .. ArchiveCommands.All(shell), .. RunCommands.All(shell), .. StatusCommands.All(shell), .. EnsembleCommands.All(shell),
         EditCommand.Create(shell), MoveAclCommand.Create(shell), BenchCommand.Create(shell),
         UsageCommand.Create(shell), LocksCommand.Create(shell), ChangesCommand.Create(shell),
+        new CronCommand(shell).Create(),
     ];
 
     /// <summary>The path of a znode, with completion.</summary>

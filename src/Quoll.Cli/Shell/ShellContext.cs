@@ -49,11 +49,17 @@ internal sealed class ShellContext(ShellSettings settings, ShellConsole console)
     /// <exception cref="ConnectionLossException">No server created a session in time.</exception>
     public async ValueTask<ZooKeeperClient> ConnectAsync(ParseResult parsed, CancellationToken stop)
     {
+        var client = ClientFor(parsed);
+        await client.GetSessionAsync(stop);
+        return client;
+    }
+
+    /// <summary>Returns the client, which may still be looking for a server.</summary>
+    public ZooKeeperClient ClientFor(ParseResult parsed)
+    {
         if (IsInteractive && settings.IsConnectionGiven(parsed))
             throw new UsageException("At the prompt, use connect and addauth instead of --server, --timeout and --auth.");
-        _client ??= new ZooKeeperClient(settings.Client(parsed));
-        await _client.GetSessionAsync(stop);
-        return _client;
+        return _client ??= new ZooKeeperClient(settings.Client(parsed));
     }
 
     /// <summary>Ends the session, if there is one.</summary>

@@ -22,15 +22,7 @@ public sealed class VerbatimWordsTests : IDisposable
     private readonly EndSignals _signals = new();
     private readonly RootCommand _root;
 
-    public VerbatimWordsTests()
-    {
-        _root = QuollCommand.Create(_signals);
-        var program = new Argument<string[]>("program") { Arity = ArgumentArity.ZeroOrMore };
-        var optional = new Command("maybe") { new Argument<string>("path"), program };
-        new ShellSettings().AddTo(optional);
-        optional.SetAction(_ => ExitCode.Clean);
-        _root.Subcommands.Add(optional);
-    }
+    public VerbatimWordsTests() => _root = QuollCommand.Create(_signals);
 
     private enum Outcome
     {
@@ -48,7 +40,7 @@ public sealed class VerbatimWordsTests : IDisposable
     [InlineData("addauth digest")]
     [InlineData("lock /l job")]
     [InlineData("elect /l job")]
-    [InlineData("maybe /l job")]
+    [InlineData("cron /l job")]
     public void A_random_word_is_passed_exactly_or_refused_with_advice_or_is_an_option(string line) =>
         CheckRandomWords(_root, line.Split(' '));
 
@@ -82,7 +74,7 @@ public sealed class VerbatimWordsTests : IDisposable
     [InlineData("lock", "/l", "psql", "-h", "db1")]
     [InlineData("lock", "/l", "psql", "-yh")]
     [InlineData("elect", "/l", "java", "-help")]
-    [InlineData("maybe", "/l", "job", "--help")]
+    [InlineData("cron", "/l", "job", "--help")]
     public void A_word_that_would_be_cut_or_keep_the_job_from_running_is_refused(params string[] words)
     {
         var refusal = new VerbatimWords(new ParsedLine(_root, words)).Refusal();
@@ -110,7 +102,7 @@ public sealed class VerbatimWordsTests : IDisposable
     [InlineData("lock /l -h", "lock /l -h")]
     [InlineData("lock /l --wait=1 ls -lh --all", "lock /l --wait 1 ls -lh --all")]
     [InlineData("lock /l -- java -server -help -- -y", "lock /l -- java -server -help -- -y")]
-    [InlineData("maybe /l -ojson", "maybe /l -o json")]
+    [InlineData("cron /l -ojson", "cron /l -o json")]
     public void Joined_options_and_whole_words_pass_without_a_message(string typed, string tokens)
     {
         var line = new ParsedLine(_root, typed.Split(' '));
@@ -124,7 +116,7 @@ public sealed class VerbatimWordsTests : IDisposable
     [Theory]
     [InlineData("lock -y /l job a --timeout 30 -y b", "--timeout, -y", "job a b")]
     [InlineData("elect /l java -server zk1 --auth=digest:ann:secret", "-server, --auth", "java")]
-    [InlineData("maybe /l git checkout -- file", "--", "git checkout file")]
+    [InlineData("cron /l git checkout -- file", "--", "git checkout file")]
     public void Options_behind_the_program_still_count_and_cause_a_warning(string typed, string taken, string job)
     {
         var line = new ParsedLine(_root, typed.Split(' '));

@@ -1,0 +1,79 @@
+using System.ComponentModel;
+using System.Globalization;
+using Quoll.Cli.Platform;
+using Quoll.Client;
+using Quoll.Jobs;
+using Quoll.Recipes;
+
+namespace Quoll.Cli.Shell;
+
+/// <summary>One copy of a scheduled job whose work is a program.</summary>
+internal sealed class CronCopy
+{
+    private const int Executable = 1;
+
+    private readonly string[] _command;
+    private readonly Invocation _invocation;
+    private readonly CronLog _log;
+
+    /// <exception cref="UsageException">The program is missing, or cannot be executed.</exception>
+    public CronCopy(string[] command, Invocation invocation)
+    {
+        // As the leader, such a copy would use up the attempt that another host could have made.
+        if (WhyNotRunnable(command[0]) is { } why)
+            throw new UsageException($"{command[0]}: {why}");
+        (_command, _invocation, _log) = (command, invocation, new CronLog(invocation.Console));
+    }
+
+    /// <summary>Runs until the command is stopped, or a server rejects the client's credentials.</summary>
+    public async Task RunAsync(ZooKeeperClient client, JobPlan plan)
+    {
+        using var protection = EndSignals.OfProcess.ProtectJob(_log.Note);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(_invocation.Stop);
+        var running = new JobRunner(client, plan, WorkAsync, _log).RunAsync(stop.Token);
+        var reporting = _log.ReportConnectionAsync(client, stop.Token);
+        await Task.WhenAny(reporting, running);
+        await stop.CancelAsync();
+        await Task.WhenAll(reporting, running);
+    }
+
+    private static string? WhyNotRunnable(string program)
+    {
+        // Windows searches only when it starts a program.
+        if (OperatingSystem.IsWindows())
+            return null;
+        try
+        {
+            var file = ProgramSearch.Find(program, [], _ => { })[0];
+            if (!Path.Exists(file))
+                return "No such file.";
+            return File.Exists(file) && ProcessCalls.Access(file, Executable) == 0 ? null : "Not an executable file.";
+        }
+        catch (Win32Exception)
+        {
+            return "Not found on the PATH. Write its full path.";
+        }
+    }
+
+    private async Task<JobResult> WorkAsync(JobRun run, LockHandle leadership, CancellationToken cancellation)
+    {
+        var due = run.Due.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+        await using var onStop = _invocation.Stop.Register(
+            () => _log.Note($"Stopping. The current run has {JobRunner.TimeForRun.TotalSeconds} seconds to finish."));
+        try
+        {
+            var (end, code) = await LockedJob.RunAsync(
+                leadership, _command, _invocation.Shell, [new("QUOLL_DUE", due)], cancellation);
+            return end == LockedJobEnd.ByItself ? JobResult.OfExitCode(code)
+                : leadership.IsLost ? JobResult.LockLost
+                : JobResult.Stopped;
+        }
+        catch (Exception e) when (e is UsageException or ShellException)
+        {
+            // If the run was cancelled, its own log line has another detail.
+            if (cancellation.IsCancellationRequested)
+                _log.Error(e.Message);
+            return new JobResult(JobOutcome.Failed, e.Message);
+        }
+    }
+}

@@ -1,0 +1,87 @@
+using Microsoft.Extensions.Logging;
+using Quoll.Client;
+using Quoll.Protocol;
+
+namespace Quoll.Cli.Shell;
+
+/// <summary>The log of <c>cron</c>. It goes to standard error, because standard output belongs to the job.</summary>
+internal sealed class CronLog(ShellConsole console) : ILogger
+{
+    private static readonly TimeSpan OutageReportInterval = TimeSpan.FromMinutes(1);
+
+    public void Note(string text) => Write(console.Note, text);
+
+    public void Error(string text) => Write(console.Error, text);
+
+    public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
+
+    public IDisposable? BeginScope<TState>(TState state)
+        where TState : notnull => null;
+
+    public void Log<TState>(
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception,
+        Func<TState, Exception?, string> formatter)
+    {
+        var text = exception is null ? formatter(state, null) : $"{formatter(state, exception)}\n{exception}";
+        Write(logLevel >= LogLevel.Warning ? console.Error : console.Note, text);
+    }
+
+    /// <summary>Logs each change of the connection until the stop, and the cause of an outage each minute.</summary>
+    /// <exception cref="NoAuthException">A server has rejected the credentials, so the client gave up.</exception>
+    public async Task ReportConnectionAsync(ZooKeeperClient client, CancellationToken stop)
+    {
+        try
+        {
+            await foreach (var change in client.ObserveStateAsync(stop))
+            {
+                if (change.State == ConnectionState.Connected)
+                    Note($"Connected to {change.Server}.");
+                else if (change.State == ConnectionState.Suspended)
+                    Error($"Lost the connection to {change.Server}: {change.Reason}");
+                else if (change.State == ConnectionState.Connecting)
+                    await ReportOutageAsync(client, stop);
+            }
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            return;
+        }
+
+        throw new NoAuthException(ErrorCode.AuthFailed, null, $"{client.State.Server}: {client.State.Reason}");
+    }
+
+    // The cause matters, because a revoked key looks like an outage, but needs an operator.
+    private async Task ReportOutageAsync(ZooKeeperClient client, CancellationToken stop)
+    {
+        var clock = client.Options.TimeProvider;
+        long? reportedAt = null;
+        while (true)
+        {
+            try
+            {
+                await client.GetSessionAsync(stop);
+                return;
+            }
+            catch (ConnectionLossException e)
+            {
+                if (reportedAt is { } last && clock.GetElapsedTime(last) < OutageReportInterval)
+                    continue;
+                reportedAt = clock.GetTimestamp();
+                Error($"Waiting for a server. {Errors.Explain(e, client)}");
+            }
+        }
+    }
+
+    private void Write(Action<string> write, string text)
+    {
+        try
+        {
+            // systemd's journal adds the time itself.
+            write(console.ErrorPrefix.Length > 0 ? text : $"{DateTimeOffset.UtcNow:u} {text}");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The log's disk is full, or its terminal is closed. The job must still run, and store its outcome.
+        }
+    }
+}
