@@ -22,7 +22,7 @@ Usage:
                       root rights and micromamba
   ./test.sh faults [--minutes N] [--seed N]
                       random faults on real servers, for 10 minutes each among Quoll's, among embedded ones, beside the
-                      last release, and beside Apache 3.9.4; needs root rights and micromamba
+                      last release, beside Apache 3.9.4, and under scheduled jobs; needs root rights and micromamba
   ./test.sh platforms [image] [package] [kubernetes] [guest]
                       the image in Podman, the package and the archive under systemd, the chart on Kubernetes' control
                       plane, and the image in Docker under qemu; needs Debian 12, root rights and micromamba

@@ -64,7 +64,10 @@ public sealed class Sample(string description, Func<SampleRun, Task> demonstrati
         root.SetAction((parsed, stop) => RunAsync(parsed.GetValue(_connect), parsed, [], DemonstrateAsync, stop));
         foreach (var role in _roles)
             root.Subcommands.Add(role);
-        return root.Parse(args).InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = EndsWithin });
+
+        // A word such as @daily is an argument, and not the name of a file with further words.
+        return root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null })
+            .InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = EndsWithin });
     }
 
     private async Task DemonstrateAsync(SampleRun run)

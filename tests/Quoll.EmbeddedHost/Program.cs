@@ -32,6 +32,8 @@ WebApplication Build(string[] arguments)
         builder.Services.AddHealthChecks().AddQuollServer();
     }
 
+    if (trial["JobEnds"] is not null)
+        builder.Services.AddScheduledJob<LongJob>("/jobs/report", "@every_second");
     var app = builder.Build();
     if (trial.GetValue<bool>("StopHangs"))
         app.Lifetime.ApplicationStopping.Register(() => Thread.Sleep(Timeout.Infinite));

@@ -45,6 +45,8 @@ internal sealed class Tiers(IXunitTestAssembly assembly) : XunitTestFrameworkDis
         "Ensembles.SynchronisationTests.*", "Ensembles.WrongServerTests.*",
         "Exchange.DiskExchangeTests.*", "Exchange.RandomExchangeTests.*",
         "Frameworks.*",
+        "Jobs.CronStartTests.A_copy_logs*", "Jobs.CronStatusTests.An_alert_on*", "Jobs.CronStatusTests.No_job*",
+        "Jobs.CronStatusTests.Text_in*", "Jobs.CronTroubleTests.*", "Jobs.JobStopTests.*",
         "Manual.*",
         "Members.DivergingTests.*", "Members.EditedLineTests.*", "Members.ReconfiguredTests.*",
         "Members.ShrinkingTests.*",

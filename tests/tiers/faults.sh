@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # The tier faults: random faults on real servers, among Quoll's, among embedded ones, beside the last release, and
-# beside Apache 3.9.4. The nightly tier includes it. The arguments are the seed, the seconds for each mixture, and the
-# folder for the logs.
+# beside Apache 3.9.4; and on the copies of scheduled jobs. The nightly tier includes it. The arguments are the seed,
+# the seconds for each mixture, and the folder for the logs.
 . tests/tiers/packages.sh
 
 fault_seed=$1 fault_seconds=$2 fault_logs=$PWD/$3
@@ -17,6 +17,12 @@ test_faults() {
   done
 }
 
+test_job_faults() {
+  QUOLL_FAULT_SEED=$fault_seed QUOLL_FAULT_SECONDS=$fault_seconds QUOLL_FAULT_LOGS=$fault_logs/jobs \
+    test_project Quoll.Interop --filter-class '*.RandomJobFaultTests' &&
+    covered "faults, jobs: $(tail -n 1 "$fault_logs/jobs/jobs.txt")"
+}
+
 test_faults_beside_release() {
   build_last_release && test_faults release "$(realpath "${released_program:?}")"
 }
@@ -30,6 +36,7 @@ rm -rf "$fault_logs"
 build_interop || exit
 run_part faults-quoll test_faults quoll ''
 run_part faults-embedded test_faults embedded embedded
+run_part faults-jobs test_job_faults
 if has_last_release; then
   run_part faults-release test_faults_beside_release
 else

@@ -179,7 +179,7 @@ start_mutants
 . tests/tiers/faults.sh "$seed" $((minutes * 10)) "$results/faults"
 . tests/tiers/platforms.sh
 run_part manual test_manual
-run_part slow-builds test_project Quoll.Interop --filter-trait runs=nightly
+run_part slow-builds test_project Quoll.Interop --filter-trait runs=nightly --filter-not-class '*.RandomJobFaultTests'
 run_upgrade
 run_delayed_sends
 run_models

@@ -1,9 +1,11 @@
 using System.Text.RegularExpressions;
 using Quoll.Interop.Clients;
 using Quoll.Interop.Embedded;
+using Quoll.Interop.Jobs;
 using Quoll.Interop.Manual;
 using Quoll.Interop.Recipes;
 using Quoll.Interop.Servers;
+using Quoll.Interop.Shell;
 
 namespace Quoll.Interop.Docs;
 
@@ -29,6 +31,23 @@ public sealed class PackageTests(RecipeServers servers, NewUser user)
     [Trait("runs", "nightly")]
     public async Task Trimmed_copies_of_a_service_find_each_other_by_host_name() =>
         await LifeTests.DemonstratesAsync(await user.OwnEnsembleTrimmedAsync(), "localhost");
+
+    [Fact]
+    public async Task A_new_project_runs_a_scheduled_job_on_its_embedded_server()
+    {
+        var program = await user.BuildAsync("embedded-job", EmbeddedJob.Project, EmbeddedJob.Program);
+        using var data = new TempDirectory();
+        var port = LoopbackPorts.Free();
+        using var service = ClientProgram.Start(
+            program, "--Quoll:standaloneEnabled=true", $"--Quoll:dataDir={data.Path}", $"--Quoll:clientPort={port}",
+            "--Quoll:clientPortAddress=127.0.0.1");
+
+        var first = await CronScene.UntilLoggedAsync(service, "reported ");
+        Assert.NotEqual(first, await CronScene.UntilLoggedAsync(service, "reported "));
+        var status = await new QuollShell($"127.0.0.1:{port}").DoAsync("cron", "/jobs");
+        Assert.Matches("^/jobs/report +@every_second +UTC +1 ", status[1]);
+        await CronScene.StopAsync(service);
+    }
 
     private async Task HoldsALockAsync(string program, ServerKind kind)
     {

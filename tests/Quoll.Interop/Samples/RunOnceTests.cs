@@ -1,5 +1,6 @@
 using Quoll.Interop.Clients;
 using Quoll.Interop.Recipes;
+using Quoll.Interop.Shell;
 
 namespace Quoll.Interop.Samples;
 
@@ -9,59 +10,36 @@ public sealed class RunOnceTests(RecipeServers servers)
 
     [Fact]
     [Trait("server", "Apache")]
-    public async Task Each_job_is_recorded_once_even_if_hosts_die_or_freeze_while_they_run_it()
+    public async Task No_time_starts_twice_even_if_hosts_die_or_freeze_during_a_run()
     {
         var zookeeper = await servers.ServersAsync();
-        using var watch = Start(zookeeper, "watch");
-        using var dying = StartMortal(zookeeper, "host", "dying", Ages);
-        using var freezing = StartMortal(zookeeper, "host", "freezing", Ages);
-        await SubmitAsync(zookeeper, "hard", 2);
+        using var dying = SampleProgram.StartMortal("RunOnce", zookeeper, "host", "dying", "@every_second", Ages);
         var first = await BegunAsync(dying);
-        var second = await BegunAsync(freezing);
-        Assert.NotEqual(first, second);
-
-        using var able = Start(zookeeper, "host", "able", "0");
+        using var freezing = SampleProgram.StartMortal("RunOnce", zookeeper, "host", "freezing", "@every_second", Ages);
         dying.Kill();
-        await able.ExpectAsync($"able has done {first}");
+        var second = await BegunAsync(freezing);
+        using var able = SampleProgram.Start("RunOnce", zookeeper, "host", "able", "@every_second", "0");
         freezing.Suspend();
-        await able.ExpectAsync($"able has done {second}");
+        string[] times = [first, second, await BegunAsync(able), await BegunAsync(able)];
         freezing.Resume();
-        await freezing.ExpectAsync(line => line.StartsWith($"freezing could not confirm {second}: ", StringComparison.Ordinal));
-        await freezing.FinishAsync();
 
-        using var other = Start(zookeeper, "host", "other", "0");
-        await SubmitAsync(zookeeper, "easy", 20);
-        string[] all = ["hard-01", "hard-02", .. Enumerable.Range(1, 20).Select(number => $"easy-{number:00}")];
-        for (var done = 0; done < all.Length; done++)
-            await watch.ExpectAsync(line => line.Contains(" was done by ", StringComparison.Ordinal));
-        Assert.Equal(all.Order(), (await watch.FinishAsync()).Select(line => line.Split(' ')[0]).Order());
-        var said = (await able.FinishAsync()).Concat(await other.FinishAsync()).Concat(dying.Said).Concat(freezing.Said);
-        var completed = said.Where(line => line.Contains(" has done ", StringComparison.Ordinal));
-        Assert.Equal(all.Order(), completed.Select(line => line.Split(' ')[^1]).Order());
+        await freezing.ExpectAsync(line => line.Contains(" was interrupted ", StringComparison.Ordinal));
+        Assert.Single(await freezing.FinishAsync(), Begins);
+        await able.FinishAsync();
+        Assert.Equal(times.Distinct().Order(StringComparer.Ordinal), times);
+        var report = Assert.Single(await new QuollShell(zookeeper).DoAsync("get", "/report"));
+        Assert.EndsWith(", by able", report, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task The_demonstration_runs_with_one_command()
     {
         using var sample = SampleProgram.Start("RunOnce");
-        await sample.ExpectAsync(line => line.Contains(" begins ", StringComparison.Ordinal));
-        await sample.ExpectAsync(line => line.Contains(" was done by ", StringComparison.Ordinal));
+        Assert.NotEqual(await BegunAsync(sample), await BegunAsync(sample));
         await sample.FinishAsync();
     }
 
-    private static ClientProgram Start(string zookeeper, string role, params string[] arguments) =>
-        SampleProgram.Start("RunOnce", zookeeper, role, arguments);
+    private static bool Begins(string line) => line.Contains(" begins ", StringComparison.Ordinal);
 
-    private static ClientProgram StartMortal(string zookeeper, string role, params string[] arguments) =>
-        SampleProgram.StartMortal("RunOnce", zookeeper, role, arguments);
-
-    private static async Task SubmitAsync(string zookeeper, string name, int count)
-    {
-        using var submit = Start(zookeeper, "submit", name, $"{count}");
-        await submit.ExpectAsync($"{name}-{count:00} is on the list");
-        await submit.FinishAsync();
-    }
-
-    private static async Task<string> BegunAsync(ClientProgram host) =>
-        (await host.ExpectAsync(line => line.Contains(" begins ", StringComparison.Ordinal))).Split(' ')[2];
+    private static async Task<string> BegunAsync(ClientProgram host) => (await host.ExpectAsync(Begins)).Split(' ')[2];
 }

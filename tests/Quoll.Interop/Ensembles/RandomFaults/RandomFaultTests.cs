@@ -17,7 +17,8 @@ public sealed class RandomFaultTests : IDisposable
     private static readonly string? Beside = Variable("BESIDE");
     private static readonly int Voters = Number("SERVERS", 3);
     private static readonly int Seed = Number("SEED", 1);
-    private static readonly string Logs = Variable("LOGS") ?? Path.Combine(SourceRoot.Directory, "artifacts", "faults");
+    internal static readonly string Logs =
+        Variable("LOGS") ?? Path.Combine(SourceRoot.Directory, "artifacts", "faults");
 
     private static readonly FaultKind[] Kinds = Variable("KINDS") is { } names
         ? Array.ConvertAll(names.Split(','), Enum.Parse<FaultKind>)
@@ -90,6 +91,6 @@ public sealed class RandomFaultTests : IDisposable
     private static string? Variable(string name) =>
         Environment.GetEnvironmentVariable($"QUOLL_FAULT_{name}") is { Length: > 0 } value ? value : null;
 
-    private static int Number(string name, int byDefault) =>
+    internal static int Number(string name, int byDefault) =>
         Variable(name) is { } value ? int.Parse(value, CultureInfo.InvariantCulture) : byDefault;
 }

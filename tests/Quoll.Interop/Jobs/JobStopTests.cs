@@ -1,0 +1,90 @@
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+using Quoll.Client;
+using Quoll.Interop.Embedded;
+using Quoll.Interop.Servers;
+using Quoll.Interop.Shell;
+using static Quoll.Interop.Jobs.CronScene;
+
+namespace Quoll.Interop.Jobs;
+
+/// <summary>What happens to a run when its copy is stopped, or loses the lock.</summary>
+[Trait("server", "Quoll")]
+public sealed class JobStopTests
+{
+    private const string EndsWithZero = "trap 'echo terminated; exit 0' TERM; sleep 600 & echo child $!; wait";
+
+    [Fact]
+    public async Task After_SIGTERM_a_run_keeps_the_lock_and_may_finish()
+    {
+        await using var scene = await WithOwedRunAsync();
+        using var copy = scene.Start("echo begun; read line");
+        await copy.ExpectAsync("begun");
+
+        copy.Terminate();
+        await UntilLoggedAsync(copy, "Stopping.");
+        copy.Terminate();
+        await UntilLoggedAsync(copy, "Further signals are ignored");
+
+        Assert.Single(await scene.CandidatesAsync());
+        copy.Send("finish");
+        await copy.FinishAsync();
+        await scene.UntilOutcomeAsync("succeeded");
+        Assert.Empty(await scene.CandidatesAsync());
+    }
+
+    [Fact]
+    public async Task A_script_that_is_stopped_after_15_seconds_is_interrupted_although_it_exits_with_0()
+    {
+        await using var scene = await WithOwedRunAsync();
+        using var copy = scene.Start(EndsWithZero);
+        var child = (await UntilLoggedAsync(copy, "child ")).Split(' ')[1];
+        var clock = Stopwatch.StartNew();
+
+        copy.Terminate();
+        await copy.ExpectAsync("terminated");
+
+        Assert.True(clock.Elapsed > TimeSpan.FromSeconds(14), $"after {clock.Elapsed}");
+        await copy.FinishAsync();
+        Assert.Equal("its copy was stopped", (string?)(await scene.UntilOutcomeAsync("interrupted"))["detail"]);
+        Assert.False(Directory.Exists($"/proc/{child}"));
+    }
+
+    [Fact]
+    public async Task A_lost_lock_stops_the_whole_job_and_the_copy_leads_again()
+    {
+        await using var scene = await WithOwedRunAsync();
+        using var copy = scene.Start(EndsWithZero);
+        var child = (await UntilLoggedAsync(copy, "child ")).Split(' ')[1];
+
+        await scene.Client.DeleteAsync($"{Job}/leader/{Assert.Single(await scene.CandidatesAsync())}");
+
+        await UntilLoggedAsync(copy, "was interrupted");
+        Assert.False(Directory.Exists($"/proc/{child}"));
+        await UntilLoggedAsync(copy, "is the leader");
+        await scene.UntilOutcomeAsync("interrupted");
+        await StopAsync(copy);
+    }
+
+    [Theory]
+    [InlineData("stopping", "succeeded")]
+    [InlineData("cancelled", "interrupted")]
+    public async Task An_embedded_server_serves_until_the_run_has_stored_its_outcome(string jobEnds, string outcome)
+    {
+        await using var server = Application.Standalone(new() { ["Trial__JobEnds"] = jobEnds });
+        await server.StartAsync();
+        await server.UntilReadyAsync();
+        await server.UntilSaidAsync("the job has begun");
+
+        Assert.Equal(0, await server.StopAsync());
+
+        // The plain server runs no job, so it shows what the application has left.
+        server.Place = ServerPlace.Loopback;
+        await server.StartAsync();
+        var (_, printed) = await new QuollShell(server.Address).RunAsync("cron", Job, "-o", "json");
+        var job = JsonNode.Parse(printed[0])!;
+        Assert.Equal((0, outcome), ((int?)job["copies"], (string?)job["record"]!["last"]!["outcome"]));
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        Assert.Equal("written at the end", (await client.GetAsync("/report")).Text);
+    }
+}
