@@ -6,7 +6,7 @@ using Quoll.Testing;
 
 namespace Quoll.Tests.Docs;
 
-/// <summary>The code of <c>src/Quoll.Jobs/README.md</c>.</summary>
+/// <summary>The code of <c>docs/program/jobs.md</c> and <c>src/Quoll.Jobs/README.md</c>.</summary>
 public sealed class JobSnippets
 {
     [Fact]
