@@ -36,6 +36,24 @@ internal static class ProgramSearch
         return [fullPath];
     }
 
+    /// <summary>Null if a shell could run the program, and on Windows, which searches only at the start.</summary>
+    public static string? WhyNotRunnable(string name)
+    {
+        if (OperatingSystem.IsWindows())
+            return null;
+        try
+        {
+            var file = Find(name, [], _ => { })[0];
+            if (!Path.Exists(file))
+                return "No such file.";
+            return File.Exists(file) && Allows(file, Executable) ? null : "Not an executable file.";
+        }
+        catch (Win32Exception)
+        {
+            return "Not found on the PATH. Write its full path.";
+        }
+    }
+
     // An empty entry stands for the current folder.
     private static string[] OnPath(string name) =>
     [

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using Quoll.Cli.Platform;
 using Quoll.Client;
@@ -10,8 +9,6 @@ namespace Quoll.Cli.Shell;
 /// <summary>One copy of a scheduled job whose work is a program.</summary>
 internal sealed class CronCopy
 {
-    private const int Executable = 1;
-
     private readonly string[] _command;
     private readonly Invocation _invocation;
     private readonly CronLog _log;
@@ -20,7 +17,7 @@ internal sealed class CronCopy
     public CronCopy(string[] command, Invocation invocation)
     {
         // As the leader, such a copy would use up the attempt that another host could have made.
-        if (WhyNotRunnable(command[0]) is { } why)
+        if (ProgramSearch.WhyNotRunnable(command[0]) is { } why)
             throw new UsageException($"{command[0]}: {why}");
         (_command, _invocation, _log) = (command, invocation, new CronLog(invocation.Console));
     }
@@ -35,24 +32,6 @@ internal sealed class CronCopy
         await Task.WhenAny(reporting, running);
         await stop.CancelAsync();
         await Task.WhenAll(reporting, running);
-    }
-
-    private static string? WhyNotRunnable(string program)
-    {
-        // Windows searches only when it starts a program.
-        if (OperatingSystem.IsWindows())
-            return null;
-        try
-        {
-            var file = ProgramSearch.Find(program, [], _ => { })[0];
-            if (!Path.Exists(file))
-                return "No such file.";
-            return File.Exists(file) && ProcessCalls.Access(file, Executable) == 0 ? null : "Not an executable file.";
-        }
-        catch (Win32Exception)
-        {
-            return "Not found on the PATH. Write its full path.";
-        }
     }
 
     private async Task<JobResult> WorkAsync(JobRun run, LockHandle leadership, CancellationToken cancellation)
