@@ -118,15 +118,8 @@ internal sealed class EndSignals : IDisposable
         public void IgnoreRepeat(PosixSignalContext context)
         {
             context.Cancel = true;
-            try
-            {
-                if (Interlocked.Increment(ref _repeats) == 1)
-                    note("Waiting for the job to end. Further signals are ignored until then.");
-            }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-            {
-                // Standard error is closed, as after a hang-up. The exception would end the process.
-            }
+            if (Interlocked.Increment(ref _repeats) == 1)
+                note("Waiting for the job to end. Further signals are ignored until then.");
         }
 
         public void Dispose()

@@ -19,7 +19,7 @@ internal static class QuollCommand
         var (parsed, verbatim) = (line.Result, new VerbatimWords(line));
         var refusal = verbatim.Refusal();
         if (refusal is null && verbatim.Warning() is { } warning)
-            await Console.Error.WriteLineAsync(warning);
+            ShellConsole.TryReport(() => Console.Error.WriteLine(warning));
         if ((refusal ?? CommandWords.Mistake(parsed)) is { } mistake)
         {
             await Console.Error.WriteLineAsync(mistake);

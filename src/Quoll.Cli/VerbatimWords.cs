@@ -44,7 +44,12 @@ internal sealed class VerbatimWords
     {
         // Of a word such as -s= only the option remains.
         if (_words.Find(word => word is { IsSplit: true } and ({ IsArgument: true } or { Tokens.Count: 1 })) is { } cut)
-            return $"{CommandName} would cut a word that begins with {BeginningOf(cut)}. {Advice}";
+        {
+            return cut is { IsArgument: false, Text: ['-', '-', ..] }
+                ? $"The option {BeginningOf(cut)} has an empty value. {Advice}"
+                : $"{CommandName} would cut a word that begins with {BeginningOf(cut)}. {Advice}";
+        }
+
         if (OptionsBehindProgram().Any(AsksForHelp))
             return $"{CommandName} would show its own help instead of running the program. {Advice}";
         if (!_words.Exists(word => word.IsArgument && HasLostBytes(word.Text)))

@@ -25,7 +25,7 @@ internal static class ProgramSearch
         // A file that cannot be executed is tried last, so that its error is reported.
         var isPath = name.Length == 0 || name.Contains('/', StringComparison.Ordinal);
         var places = isPath ? [name] : OnPath(name);
-        string[] found = [.. places.Where(file => Allows(file, Exists)).OrderBy(file => !Allows(file, Executable))];
+        string[] found = [.. places.Where(file => Allows(file, Exists)).OrderBy(file => !IsProgram(file))];
         if (found.Length > 0)
             return found;
 
@@ -44,9 +44,9 @@ internal static class ProgramSearch
         try
         {
             var file = Find(name, [], _ => { })[0];
-            if (!Path.Exists(file))
+            if (!Allows(file, Exists))
                 return "No such file.";
-            return File.Exists(file) && Allows(file, Executable) ? null : "Not an executable file.";
+            return IsProgram(file) ? null : "Not an executable file.";
         }
         catch (Win32Exception)
         {
@@ -60,6 +60,9 @@ internal static class ProgramSearch
         .. (Environment.GetEnvironmentVariable("PATH") ?? DefaultPath).Split(':')
             .Select(folder => folder.Length == 0 ? name : $"{folder}/{name}"),
     ];
+
+    // Only the name of a folder can end in a slash.
+    private static bool IsProgram(string file) => Allows(file, Executable) && !Allows($"{file}/", Exists);
 
     // .NET would remove ".." from the path, which is wrong after a link.
     private static bool Allows(string file, int use) => ProcessCalls.Access(file, use) == 0;

@@ -18,6 +18,7 @@ internal static class ProgramSpawn
     private const int NoProgramFormat = 8;
     private const int AccessDenied = 13;
     private const short RestoresSignals = 0x4;
+    private const short BeginsSession = 0x80;
 
     /// <summary>SIGPIPE (13), and glibc's own signals 32 and 33, which its <c>posix_spawn</c> would ignore.</summary>
     private const ulong RestoredSignals = (1UL << 12) | (1UL << 31) | (1UL << 32);
@@ -27,14 +28,15 @@ internal static class ProgramSpawn
     public static int Start(ProgramStart start)
     {
         var variables = start.AllVariables();
+        var flags = (short)(RestoresSignals | (start.Session == ProgramSession.Own ? BeginsSession : 0));
         var error = ProcessCalls.NoSuchFile;
         foreach (var file in start.Files)
         {
-            error = TryStart(file, Encode(start.Words), variables, out var id);
+            error = TryStart(file, Encode(start.Words), variables, flags, out var id);
 
             // A file without #! is a script for the shell.
             if (error == NoProgramFormat)
-                error = TryStart(Shell, Encode([Shell, file, .. start.Words[1..]]), variables, out id);
+                error = TryStart(Shell, Encode([Shell, file, .. start.Words[1..]]), variables, flags, out id);
             if (error == 0)
                 return id;
             if (error is not (ProcessCalls.NoSuchFile or AccessDenied))
@@ -47,14 +49,14 @@ internal static class ProgramSpawn
     private static byte[][] Encode(string[] words) => Array.ConvertAll(words, word => Encoding.UTF8.GetBytes(word));
 
     // Returns 0, or the error's number.
-    private static unsafe int TryStart(string file, byte[][] words, byte[][] variables, out int id)
+    private static unsafe int TryStart(string file, byte[][] words, byte[][] variables, short flags, out int id)
     {
         // A posix_spawnattr_t has 336 bytes, and a sigset_t 128. The three calls cannot fail with these values.
         Span<ulong> attributes = stackalloc ulong[64];
         var signals = new ulong[16];
         signals[0] = RestoredSignals;
         _ = ProcessCalls.InitializeSpawn(attributes);
-        _ = ProcessCalls.SetSpawnFlags(attributes, RestoresSignals);
+        _ = ProcessCalls.SetSpawnFlags(attributes, flags);
         _ = ProcessCalls.SetSpawnDefaultSignals(attributes, signals);
 
         fixed (byte* wordText = Join(words), variableText = Join(variables))

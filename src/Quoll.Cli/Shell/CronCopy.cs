@@ -42,7 +42,7 @@ internal sealed class CronCopy
         try
         {
             var (end, code) = await LockedJob.RunAsync(
-                leadership, _command, _invocation.Shell, [new("QUOLL_DUE", due)], cancellation);
+                leadership, _command, _invocation.Shell, [new("QUOLL_DUE", due)], ProgramSession.Own, cancellation);
             return end == LockedJobEnd.ByItself ? JobResult.OfExitCode(code)
                 : leadership.IsLost ? JobResult.LockLost
                 : JobResult.Stopped;

@@ -72,16 +72,7 @@ internal sealed class CronLog(ShellConsole console) : ILogger
         }
     }
 
-    private void Write(Action<string> write, string text)
-    {
-        try
-        {
-            // systemd's journal adds the time itself.
-            write(console.ErrorPrefix.Length > 0 ? text : $"{DateTimeOffset.UtcNow:u} {text}");
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // The log's disk is full, or its terminal is closed. The job must still run, and store its outcome.
-        }
-    }
+    // systemd's journal adds the time itself.
+    private void Write(Action<string> write, string text) =>
+        write(console.ErrorPrefix.Length > 0 ? text : $"{DateTimeOffset.UtcNow:u} {text}");
 }

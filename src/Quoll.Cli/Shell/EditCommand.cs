@@ -94,7 +94,7 @@ internal static class EditCommand
         try
         {
             var files = ProgramSearch.Find(words[0], [ProgramSearch.OwnFolder], shell.Console.Note);
-            var start = new ProgramStart(files, [.. words, file], shell.IsInteractive && shell.Console.IsTerminal);
+            var start = new ProgramStart(files, [.. words, file], shell.IsInteractive);
             using var process = IChildProcess.Start(start);
             var code = await process.Exit.WaitAsync(stop);
             if (code != 0)

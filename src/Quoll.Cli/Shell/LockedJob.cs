@@ -35,18 +35,20 @@ internal sealed class LockedJob : IDisposable
     /// <param name="command">The program and its arguments.</param>
     /// <param name="shell">Its console gets the warnings.</param>
     /// <param name="variables">Environment variables for the program, besides those that describe the lock.</param>
+    /// <param name="session">Whether the program shares the caller's terminal and process group.</param>
     /// <param name="stop">Stops the job.</param>
     /// <exception cref="UsageException">The program cannot be started.</exception>
     /// <exception cref="ShellException">Some processes of the job could not be stopped.</exception>
     public static async Task<LockedJobResult> RunAsync(
         LockHandle held, string[] command, ShellContext shell, IEnumerable<KeyValuePair<string, string>> variables,
-        CancellationToken stop)
+        ProgramSession session, CancellationToken stop)
     {
         try
         {
             var files = ProgramSearch.Find(command[0], [ProgramSearch.OwnFolder, "."], shell.Console.Note);
-            var start = new ProgramStart(files, command, shell.IsInteractive && shell.Console.IsTerminal)
+            var start = new ProgramStart(files, command, shell.IsInteractive)
             {
+                Session = session,
                 Variables = new Dictionary<string, string>(variables)
                 {
                     ["QUOLL_FENCING_TOKEN"] = held.FencingToken.ToString(CultureInfo.InvariantCulture),

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Quoll.Cli.Platform;
 using Quoll.Client;
 using Quoll.Client.Requests;
 using Quoll.Recipes;
@@ -138,8 +139,9 @@ internal static class RunCommands
         LockHandle held, string[] command, Invocation invocation)
     {
         using var protection = EndSignals.OfProcess.ProtectJob(invocation.Console.Note);
+        var (shell, stop) = (invocation.Shell, invocation.Stop);
         await using (held)
-            return await LockedJob.RunAsync(held, command, invocation.Shell, [], invocation.Stop);
+            return await LockedJob.RunAsync(held, command, shell, [], ProgramSession.OfCaller, stop);
     }
 
     private static string Ended(string what, LockHandle lost, string[] command) =>

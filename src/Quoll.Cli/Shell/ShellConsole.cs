@@ -43,6 +43,19 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
         ErrorPrefix = JournalFormatter.ErrorPrefix,
     };
 
+    /// <summary>Writes to standard error. A job must go on if its log's disk is full, or its terminal closed.</summary>
+    public static void TryReport(Action write)
+    {
+        try
+        {
+            write();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // No place is left to report this. The exit code still tells whether the command has succeeded.
+        }
+    }
+
     /// <summary>Writes a line of a result. For a file or a pipe, lines are buffered until the command ends, at the latest.</summary>
     public void Line(string text) => Write(output, text, null, isTerminal);
 
@@ -136,7 +149,7 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
     {
         // Both streams may lead to the same file, so keep their order.
         Flush();
-        Write(errors, text, colour, flush: true);
+        TryReport(() => Write(errors, text, colour, flush: true));
     }
 
     private void Write(TextWriter writer, string text, string? colour, bool flush)

@@ -78,6 +78,20 @@ public sealed class CronStartTests
     }
 
     [Fact]
+    public async Task A_folder_on_the_PATH_does_not_hide_the_program()
+    {
+        await using var scene = await WithOwedRunAsync();
+        using var first = new TempDirectory();
+        Directory.CreateDirectory(first.File("echo"));
+        string[] line = [$"PATH={first.Path}:/usr/bin:/bin", ServerCommand.QuollProgram, .. Yearly];
+
+        using var copy = ClientProgram.Start("env", [.. line, "--server", scene.Server.Address, "--", "echo", "ran"]);
+
+        await copy.ExpectAsync("ran");
+        await StopAsync(copy);
+    }
+
+    [Fact]
     public async Task Without_tzdata_only_UTC_works()
     {
         await using var scene = await WithOwedRunAsync();

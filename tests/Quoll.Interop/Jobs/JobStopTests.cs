@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Quoll.Client;
+using Quoll.Interop.Clients;
 using Quoll.Interop.Embedded;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
@@ -31,6 +32,34 @@ public sealed class JobStopTests
         await copy.FinishAsync();
         await scene.UntilOutcomeAsync("succeeded");
         Assert.Empty(await scene.CandidatesAsync());
+    }
+
+    [Fact]
+    public async Task A_signal_to_the_process_group_of_a_copy_leaves_the_run_its_time()
+    {
+        await using var scene = await WithOwedRunAsync();
+        using var copy = StartAsGroup(scene, "trap 'exit 0' TERM; echo begun; read line; echo finished");
+        await copy.ExpectAsync("begun");
+
+        CommandRun.Of("sh", "-c", $"kill -s TERM -- -{copy.Pid}").Success();
+        await UntilLoggedAsync(copy, "Stopping.");
+        copy.Send("finish");
+
+        await copy.ExpectAsync("finished");
+        await copy.FinishAsync();
+        await scene.UntilOutcomeAsync("succeeded");
+    }
+
+    [Fact]
+    public async Task A_script_that_signals_its_own_process_group_does_not_stop_its_copy()
+    {
+        await using var scene = await StartAsync();
+        using var copy = StartAsGroup(scene, "trap '' TERM; kill 0; echo ran", "@every_second");
+
+        await copy.ExpectAsync("ran");
+        await copy.ExpectAsync("ran");
+
+        await StopAsync(copy);
     }
 
     [Fact]
@@ -87,4 +116,9 @@ public sealed class JobStopTests
         await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
         Assert.Equal("written at the end", (await client.GetAsync("/report")).Text);
     }
+
+    private static ClientProgram StartAsGroup(CronScene scene, string script, string schedule = "@yearly") =>
+        ClientProgram.Start(
+            "setsid", ServerCommand.QuollProgram, "cron", Job, "--schedule", schedule, "--max-delay", "400d",
+            "--timeout", "2m", "--server", scene.Server.Address, "--", "sh", "-c", script);
 }

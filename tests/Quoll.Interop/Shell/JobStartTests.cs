@@ -119,6 +119,15 @@ public sealed class JobStartTests : IAsyncLifetime
     }
 
     [Fact]
+    public void A_warning_that_cannot_be_written_does_not_keep_the_job_from_running()
+    {
+        var quoll = Under("lock");
+
+        Assert.Equal($"ran {_files.File("local")} \nexit 0\n", Run("RUN local 2> /dev/full", quoll));
+        Assert.Equal("ran\nexit 0\n", Run("\"$1\" lock /job echo ran --wait 1m 2> /dev/full", quoll));
+    }
+
+    [Fact]
     public void Edit_never_runs_a_file_of_the_current_folder_unless_it_is_named_by_a_path()
     {
         string[] edit = [ServerCommand.QuollProgram, "edit", "/"];
@@ -153,6 +162,18 @@ public sealed class JobStartTests : IAsyncLifetime
         await terminal.UntilPromptFollowsAsync("result=0");
         terminal.Type("stat /zookeep\t");
         await terminal.UntilContainsAsync("stat /zookeeper");
+    }
+
+    [Fact]
+    public async Task A_job_also_gets_that_terminal_if_the_output_of_the_shell_is_a_pipe()
+    {
+        using var terminal = new Terminal(
+            200, 30, "env", "-C", _files.Path, "sh", "-c", """stty -g > before; "$0" shell --server "$1" | cat""",
+            ServerCommand.QuollProgram, _server.Address);
+
+        terminal.Type("lock /job -- sh -c 'stty -g | cmp - before; echo result=$?'\n");
+
+        await terminal.UntilContainsAsync("result=0");
     }
 
     // In a terminal, .NET handles SIGCHLD, and as process 1 it then reaps every child.
