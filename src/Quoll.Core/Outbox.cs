@@ -306,6 +306,9 @@ public readonly record struct Notice(NoticeKind Kind, long Id, long Value, strin
     /// <summary>For <see cref="NoticeKind.RoleEnded"/>: why.</summary>
     internal EndCause Cause { get; init; }
 
+    /// <summary>For <see cref="NoticeKind.RoleEnded"/>: this server is stopping, and so closes its own links.</summary>
+    internal bool IsOwnStop { get; init; }
+
     /// <summary>The reason for <see cref="NoticeKind.ConnectionsNotKept"/>.</summary>
     internal Fallback Fallback { get; init; }
 }

@@ -414,7 +414,11 @@ internal sealed class RoleChanges : ILearnerHost
     {
         _next = end.Next;
         var master = Learner?.Master ?? _options.ServerId;
-        _outbox.Notices.Add(new Notice(NoticeKind.RoleEnded, master, 0, end.Text) { Cause = end.Cause });
+        _outbox.Notices.Add(new Notice(NoticeKind.RoleEnded, master, 0, end.Text)
+        {
+            Cause = end.Cause,
+            IsOwnStop = _isStopRequested && end.Cause == EndCause.Disconnected,
+        });
         Watch.SaveMark();
         if (Learner?.Refusal is { } refusal)
             Watch.OnRefused(refusal, Learner, Election.JoinedThrough, _now);

@@ -58,6 +58,7 @@ internal static class NoticeLog
             NoticeKind.Following => new(43, Information, $"this server follows server {id}, {text}"),
             NoticeKind.RoleEnded when notice.Cause == EndCause.Handover =>
                 new(450, Information, $"leader {id} steps down: {text}"),
+            NoticeKind.RoleEnded when notice.IsOwnStop => null,
             NoticeKind.RoleEnded => new(44, Warning, $"{LossOfLeader(id, config)}: {text}") { Subject = id },
             NoticeKind.LearnerInSync => new(45, Information, $"server {id} is in sync: {text}"),
             NoticeKind.LearnerRefused => new(46, Warning, $"server {id} was disconnected: {text}"),

@@ -34,6 +34,7 @@ internal sealed class RecentEvents
             NoticeKind.RoleEnded when notice.Cause == EndCause.Handover => notice.Id == self
                 ? ("ok", $"stepped down as the leader: {notice.Text}")
                 : ("ok", $"stopped following server {notice.Id}, which handed over the leadership"),
+            NoticeKind.RoleEnded when notice.IsOwnStop => ("ok", $"left server {notice.Id} in order to stop"),
             NoticeKind.RoleEnded when notice.Id == self => ("warn", $"stopped leading: {notice.Text}"),
             NoticeKind.RoleEnded => ("warn", $"lost server {notice.Id}: {notice.Text}"),
             NoticeKind.LearnerRefused => ("warn", $"lost server {notice.Id}: {notice.Text}"),

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Quoll.Core;
 using Quoll.Server.Config;
 using Quoll.Server.Host;
+using Quoll.Tests.Core.Zab;
 
 namespace Quoll.Tests.Server;
 
@@ -25,6 +26,28 @@ public sealed class NoticeLogTests : ILogger
         EndRole(3, EndCause.Handover);
 
         Assert.Equal((450, LogLevel.Information, "leader 3 steps down: why"), Assert.Single(_lines));
+    }
+
+    // Server 3 leads, and server 4 observes.
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(4, true)]
+    [InlineData(1, false)]
+    [InlineData(4, false)]
+    public void A_learner_warns_of_its_closed_connection_unless_it_is_stopping(long server, bool isStopping)
+    {
+        using var ensemble = KeepingEnsemble.Serves();
+        if (isStopping)
+            ensemble[server].Do(peer => peer.BeginStop());
+        ensemble.Run(10);
+        ensemble[server].Notices.Clear();
+
+        ensemble.Part(server);
+        ensemble.Run(10);
+
+        var end = Assert.Single(ensemble[server].Notices, notice => notice.Kind == NoticeKind.RoleEnded);
+        NoticeLog.Write(this, end, new ServerConfig { Quorum = new() { ServerId = server } });
+        Assert.Equal(isStopping ? 0 : 1, _lines.Count(line => line.Level == LogLevel.Warning));
     }
 
     IDisposable? ILogger.BeginScope<TState>(TState state) => null;
