@@ -55,6 +55,15 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
         }
     }
 
+    /// <summary>Warns of entries that would open a plaintext port on an ensemble that is reached with TLS.</summary>
+    public async Task WarnOfPlaintextAsync(IEnumerable<string> entries)
+    {
+        if (invocation.Tls is null || Parse(await client.GetConfigAsync(invocation.Stop)) is not { } current)
+            return;
+        foreach (var warning in EntryAdvice.PlaintextWarnings(current, entries))
+            invocation.Console.Note(warning);
+    }
+
     /// <summary>Plans a change. Returns null if the servers would refuse it: their answer says why.</summary>
     public async Task<MemberPlan?> PlanAsync(Reconfiguration change)
     {
@@ -141,8 +150,7 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
                 + "give the complete new configuration with -members or -file.";
         }
 
-        return "Check the entries. A new entry has the form server.N=host:2888:3888;2181, with ports that no other "
-            + "server uses. For a TLS-only client port, end the entry in ;;2281. At least one voter must remain.";
+        return EntryAdvice.AfterRefusal(current);
     }
 
     private async Task<Znode> SendIfSafeAsync(Reconfiguration change, MemberPlan plan) =>

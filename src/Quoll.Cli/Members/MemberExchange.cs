@@ -48,7 +48,7 @@ internal sealed class MemberExchange(Invocation invocation, ZooKeeperClient clie
         line.Split('=')[0].Split('.') is ["server", var digits]
         && long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? number
-            : throw new UsageException($"-add {line}: expected server.N=host:2888:3888;2181.");
+            : throw new UsageException($"-add {line}: expected {EntryAdvice.Form}.");
 
     /// <summary>The server that a line <c>server.N=...</c> describes.</summary>
     /// <exception cref="UsageException">The line is invalid.</exception>

@@ -21,7 +21,7 @@ internal sealed class MemberStates(Invocation invocation)
         members.GetValueOrDefault(id)?.Server
         ?? throw new UsageException(
             $"The client address of server {id} is unknown. "
-            + "Add the address to --server, or append the client port to the server.N entry, as in ;2181.");
+            + "Add it to --server. If that server moves to another machine, add its old and its new address.");
 
     /// <inheritdoc cref="MemberSearch.AsSurveyedAsync"/>
     public Task<Dictionary<long, SurveyedServer>> FindAsync(EnsembleConfig list) =>

@@ -38,7 +38,7 @@ internal static class ReconfigCommand
         {
             if (invocation.Get(members) is not null && invocation.Get(file) is not null)
                 throw new UsageException("-file and -members cannot be combined.");
-            var lines = invocation.Get(file) is { } given ? await EnsembleText.ReadFileAsync(given, invocation.Stop) : null;
+            var lines = invocation.Get(file) is { } given ? await ReadAsync(given, invocation) : null;
             var change = new Reconfiguration
             {
                 Joining = Items(invocation.Get(add)),
@@ -47,6 +47,7 @@ internal static class ReconfigCommand
                 Version = invocation.Get(version) is { } hex ? Hex(hex) : -1,
             };
             var run = new MemberChange(invocation, await invocation.ConnectAsync(), invocation.Get(wait) ?? Timeout);
+            await run.WarnOfPlaintextAsync([.. change.Joining, .. change.Members]);
 
             // Scripts for Apache's shell add a voter before they start it, and leave all checks to the leader.
             var plan = shell.IsZkCli && !invocation.Get(dryRun) ? null : await run.PlanAsync(change);
@@ -70,13 +71,17 @@ internal static class ReconfigCommand
         }, stat, version, add, remove, members, file, wait, force, dryRun);
     }
 
+    private static async Task<string[]> ReadAsync(FileInfo file, Invocation invocation) => MemberListFile.Parse(
+        $"{file}", await File.ReadAllBytesAsync(file.FullName, invocation.Stop),
+        warning => invocation.Console.Note($"Warning: {warning}"));
+
     private static ShellException Refusal(Reconfiguration change) => new(
         "The servers would refuse this change. " + (MemberChange.WhyNoList(change)
-            ?? "Check that each entry has the form server.N=host:2888:3888;2181, and check the ids and any version "
-            + "given with -v. With groups, give the whole list with -members or -file."));
+            ?? $"Check that each entry has the form {EntryAdvice.Form}. Check the ids, and any version given with -v. "
+            + "With groups, or without client ports, give the whole list with -members or -file."));
 
     public static Option<string?> AddOption() =>
-        List("-add", "Servers to add, as server.4=host:2888:3888;2181, separated by commas.", "servers");
+        List("-add", "Servers to add, in the form that quoll config shows, separated by commas.", "servers");
 
     public static Option<string?> RemoveOption() =>
         List("-remove", "Ids of the servers to remove, separated by commas.", "ids");

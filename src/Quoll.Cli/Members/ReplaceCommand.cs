@@ -42,6 +42,7 @@ internal static class ReplaceCommand
                 return;
             }
 
+            await changes.WarnOfPlaintextAsync(lines);
             var isEnabled = await changes.IsEnabledAsync();
             if (isEnabled && numbers.Length == 0)
                 throw new UsageException("Specify the servers to replace with -remove, for example: "

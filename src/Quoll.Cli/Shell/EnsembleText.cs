@@ -13,16 +13,6 @@ internal static class EnsembleText
         return $"{version} {string.Join(',', lines.Where(IsServer).Select(Address).OfType<string>())}";
     }
 
-    /// <summary>Reads the servers, groups and weights of a file, which may also have other keys.</summary>
-    /// <exception cref="UsageException">The file lists no server.</exception>
-    public static async Task<string[]> ReadFileAsync(FileInfo file, CancellationToken stop)
-    {
-        var lines = (await File.ReadAllLinesAsync(file.FullName, stop)).Select(line => line.Trim()).ToList();
-        return lines.Exists(IsServer)
-            ? [.. lines.Where(line => line.Split('.') is ["server" or "group" or "weight", _, ..])]
-            : throw new UsageException($"{file} has no line server.N=...");
-    }
-
     private static bool IsServer(string line) => line.StartsWith("server.", StringComparison.Ordinal);
 
     // server.1=host:2888:3888:participant;[host:]2181
