@@ -76,6 +76,10 @@ internal sealed class Reloader(ConfigSource source, ServerConfig first, Func<boo
             .. warnings,
             .. host.Revoked.Beyond(revoked).Take(MaxListed).Select(name => $"revoked: {name}"),
             .. revoked.Beyond(host.Revoked).Take(MaxListed).Select(name => $"warning: accepted again: {name}"),
+            .. host.Certificates.Revoked.Warnings.Select(warning => $"warning: {warning}"),
+
+            // An unusable certificate does not refuse the reload, which may be about to lock out a stolen key.
+            .. host.Certificates.Reload(),
         ];
         if (closed > 0)
             lines.Add($"closed connections of removed or changed users: {closed}");

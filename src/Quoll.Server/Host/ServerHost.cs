@@ -54,6 +54,8 @@ internal sealed class ServerHost : IAsyncDisposable
 
     public RevokedList Revoked => _parts.Certificates.Revoked.InForce;
 
+    public Certificates Certificates => _parts.Certificates;
+
     /// <summary>Applies the <see cref="ReloadableKeys"/>. Returns the number of connections that it closes.</summary>
     public async Task<int> ReloadAsync(ServerConfig next)
     {

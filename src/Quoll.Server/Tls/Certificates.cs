@@ -17,6 +17,7 @@ internal sealed class Certificates : IDisposable
     private readonly ILogger _logger;
     private readonly TimeProvider _clock;
     private readonly ITimer _timer;
+    private readonly Lock _reading = new();
     private readonly ConcurrentDictionary<string, ConnectionSecurity> _forHttp = [];
     private DateTimeOffset _warned;
     private DateTimeOffset _warnedOfClients;
@@ -27,6 +28,8 @@ internal sealed class Certificates : IDisposable
         (_logger, _clock) = (logger, clock);
         Connected = new ConnectedCertificates(RevokedList.Read(settings.RevokedFile));
         Revoked = new RevokedFile(settings.RevokedFile, Connected, logger, clock);
+        foreach (var warning in Revoked.Warnings)
+            logger.CertificateWarning(warning);
         ForClients = settings.ForClients ? Load(settings.Clients) : null;
         ForPeers = settings.ForPeers ? Load(settings.Peers) : null;
         _timer = clock.CreateTimer(_ => Look(), null, Interval, Timeout.InfiniteTimeSpan);
@@ -69,6 +72,19 @@ internal sealed class Certificates : IDisposable
         ? Convert.ToInt32(stores.Fault is not null || (port != "quorum" && Revoked.Fault is not null))
         : null;
 
+    /// <summary>Applies new stores at once. Returns the changes and all unusable files, for the operator.</summary>
+    public List<string> Reload()
+    {
+        var renewed = ReadStores(areComplete: true);
+        var faults = All.Select(security => security.Stores.Fault).OfType<string>().Distinct();
+        return
+        [
+            .. renewed.Distinct().Select(prefix => $"certificates: new connections use the new files of {prefix}*"),
+            .. faults.Select(fault => $"warning: {fault}. The server continues with its current certificates. "
+                + "Correct the files before its next start"),
+        ];
+    }
+
     public void Dispose() => _timer.Dispose();
 
     /// <summary>Secures the connections of a port; null without TLS.</summary>
@@ -107,19 +123,33 @@ internal sealed class Certificates : IDisposable
             _logger.CertificateWarning(warning);
     }
 
+    // Returns the prefixes of the stores whose new content is now in use.
+    private List<string> ReadStores(bool areComplete)
+    {
+        List<string> renewed = [];
+        lock (_reading)
+        {
+            foreach (var security in All)
+            {
+                var before = security.Stores.Current;
+                if (!security.Stores.Look(areComplete))
+                    continue;
+                if (security.Stores.Fault is { } fault)
+                    _logger.CertificatesNotUsed(fault);
+                else
+                    _logger.CertificatesChanged(security.Options.Prefix);
+                if (security.Stores.Current != before)
+                    renewed.Add(security.Options.Prefix);
+            }
+        }
+
+        return renewed;
+    }
+
     private void Look()
     {
         Revoked.Look();
-        foreach (var security in All)
-        {
-            if (!security.Stores.Look())
-                continue;
-            if (security.Stores.Fault is { } fault)
-                _logger.CertificatesNotUsed(fault);
-            else
-                _logger.CertificatesChanged(security.Options.Prefix);
-        }
-
+        ReadStores(areComplete: false);
         WarnOfExpiry();
         WarnOfClients();
 

@@ -14,9 +14,13 @@ internal sealed class RevokedFile(string? first, ConnectedCertificates connected
     private readonly Lock _gate = new();
     private string? _path = first;
     private volatile string? _fault;
+    private IReadOnlyList<string> _warnings = connected.Revoked.Warnings;
 
     /// <summary>Why the file's content is not in force; null if it is.</summary>
     public string? Fault => _fault;
+
+    /// <inheritdoc cref="RevokedList.Warnings"/>
+    public IReadOnlyList<string> Warnings => _warnings;
 
     public RevokedList InForce => connected.Revoked;
 
@@ -52,6 +56,9 @@ internal sealed class RevokedFile(string? first, ConnectedCertificates connected
         {
             var (old, next) = (connected.Revoked, RevokedList.Read(_path));
             _fault = null;
+            foreach (var warning in next.Warnings.Except(_warnings))
+                logger.CertificateWarning(warning);
+            _warnings = next.Warnings;
             if (old.Fingerprint == next.Fingerprint)
                 return 0;
             var closed = connected.Use(next);

@@ -22,18 +22,28 @@ internal sealed partial class RevokedList
     public const string Key = "revokedCertificatesFile";
 
     private const int MaxBytes = 4 << 20;
+    private const int MaxWarnings = 10;
     private static readonly string[] TimeFormats = ["yyyy-MM-ddTHH:mm:ssZ", "yyyy-MM-ddTHH:mm:sszzz"];
     private readonly Dictionary<string, RevokedName> _names;
+    private readonly Dictionary<string, DateTimeOffset?> _cutoffs;
 
     /// <summary>Of several lines for one subject, the latest cutoff counts.</summary>
-    public RevokedList(IEnumerable<RevokedName> names) => _names = names.GroupBy(name => Comparable(name.Subject))
-        .ToDictionary(same => same.Key, same => same.MaxBy(name => name.Cutoff)!);
+    public RevokedList(IEnumerable<RevokedName> names)
+    {
+        _names = names.GroupBy(name => Comparable(name.Subject))
+            .ToDictionary(same => same.Key, same => same.MaxBy(name => name.Cutoff)!);
+        _cutoffs = _names.GroupBy(each => SubjectSpelling.Canonical(each.Key))
+            .ToDictionary(same => same.Key, same => same.Max(each => (DateTimeOffset?)each.Value.Cutoff));
+    }
 
     public static RevokedList Empty { get; } = new([]);
 
     public IReadOnlyCollection<RevokedName> Names => _names.Values;
 
-    /// <summary>The same for lists that reject the same certificates.</summary>
+    /// <summary>Names the first lines of the file that probably lock out nothing.</summary>
+    public IReadOnlyList<string> Warnings { get; private init; } = [];
+
+    /// <summary>Lists with the same fingerprint reject the same certificates.</summary>
     public string Fingerprint
     {
         get
@@ -57,10 +67,16 @@ internal sealed partial class RevokedList
                 throw new KeyStoreException($"{Key}: {path}: expected a regular file of at most {MaxBytes >> 20} MB");
             using var text = new StreamReader(file, new UTF8Encoding(false, throwOnInvalidBytes: true));
             var lines = text.ReadToEnd().ReplaceLineEndings("\n").Split('\n', StringSplitOptions.TrimEntries);
-            return new RevokedList(
+            var names =
                 from line in lines.Index()
                 where line.Item is not ("" or ['#', ..])
-                select ParseLine(line.Item, $"{path}:{line.Index + 1}"));
+                select ParseLine(line.Item, $"{path}:{line.Index + 1}");
+            var warnings =
+                from line in lines.Index()
+                let doubt = Doubt(line.Item)
+                where doubt is not null
+                select $"{Key}: {path}:{line.Index + 1}: this line may lock out nothing: {doubt}";
+            return new RevokedList(names) { Warnings = [.. warnings.Take(MaxWarnings)] };
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or DecoderFallbackException)
         {
@@ -71,7 +87,7 @@ internal sealed partial class RevokedList
 
     /// <summary>Certificates of this subject must not begin before the result; null if it is not listed.</summary>
     public DateTimeOffset? CutoffOf(string subject) =>
-        _names.Count == 0 ? null : _names.GetValueOrDefault(Comparable(subject))?.Cutoff;
+        _names.Count == 0 ? null : _cutoffs.GetValueOrDefault(SubjectSpelling.Canonical(Comparable(subject)));
 
     /// <summary>The lines of this list that the other one lacks, or has with an earlier cutoff.</summary>
     public List<RevokedName> Beyond(RevokedList other) =>
@@ -89,8 +105,14 @@ internal sealed partial class RevokedList
                 + "2030-01-31T12:00:00Z CN=app,O=Shop. A comment needs a line of its own");
     }
 
-    // Tools print the parts of a subject in different orders, and with or without spaces. A line that matched nothing
-    // for such a reason would admit the key.
+    // Such lines are no errors, because a list that has one must not stop a server after an upgrade.
+    private static string? Doubt(string line) => line switch
+    {
+        ['#', ..] => EntryInComment().IsMatch(line) ? "the line end after the comment seems to be missing" : null,
+        _ => SubjectSpelling.Doubt(Line().Match(line).Groups["subject"].Value),
+    };
+
+    // The fingerprint covers this form, so it must not change: doctor compares servers of different versions.
     private static string Comparable(string subject) => string.Join(',', Part().Matches(subject)
         .Select(part => string.Join('=', part.Value.Split('=', 2, StringSplitOptions.TrimEntries)).ToUpperInvariant())
         .Order(StringComparer.Ordinal));
@@ -98,8 +120,11 @@ internal sealed partial class RevokedList
     [GeneratedRegex(@"^(?<time>\S+)\s+(?!.*\s#)(?<subject>[A-Za-z0-9.]+\s*=(\\.|[^""\\])+)$")]
     private static partial Regex Line();
 
-    // JavaName writes all other attributes as numbers, so OpenSSL's "emailAddress" would match nothing.
-    [GeneratedRegex(@"^\s*(?i:CN|L|ST|O|OU|C|STREET|DC|UID|\d+(\.\d+)+)\s*=")]
+    // An entry that is disabled on purpose follows the # or a space.
+    [GeneratedRegex(@"[^#\s]\d{4}-\d\d-\d\dT\S+\s+[A-Za-z0-9.]+\s*=")]
+    private static partial Regex EntryInComment();
+
+    [GeneratedRegex($"^{SubjectSpelling.KnownAttribute}")]
     private static partial Regex KnownPart();
 
     [GeneratedRegex(@"(\\.|[^,\\])+")]

@@ -40,9 +40,11 @@ internal sealed class TlsStores
 
     /// <summary>
     /// Reads the files, and uses their content if it is new and without fault. Returns whether <see cref="Current"/> or
-    /// <see cref="Fault"/> has changed. One thread calls it, every 10 seconds; it must not be the peer's turn, because it reads files.
+    /// <see cref="Fault"/> has changed. One thread calls it at a time; it must not be the peer's turn, because it reads
+    /// files.
     /// </summary>
-    public bool Look()
+    /// <param name="areComplete">The operator has asked for a reload, so files that were just written count.</param>
+    public bool Look(bool areComplete = false)
     {
         var (current, fault) = (_current, _fault);
         try
@@ -50,7 +52,7 @@ internal sealed class TlsStores
             var files = new StoreFiles(_settings);
             if (files.Digest == _digest)
                 _fault = null;
-            else if (IsSettled(files))
+            else if (areComplete || IsSettled(files))
                 Use(files);
         }
         catch (KeyStoreException e)

@@ -62,9 +62,16 @@ public sealed class StolenKeyTests : IAsyncDisposable
     {
         await _ensemble.StartAsync("app");
         await _ensemble.RunAsync("cp -r prod/clients/app prod/clients/stolen; quoll init prod --revoke app");
-        await Task.WhenAll(_ensemble.Servers.Select(each => ReloadAsync(each)));
         var server = _ensemble.Servers[2];
-        var file = $"{_ensemble.FolderOf(server)}/{List}";
+        var (file, key) = ($"{_ensemble.FolderOf(server)}/{List}", $"{_ensemble.FolderOf(server)}/server.pem");
+
+        // A corrupt certificate is reported, but does not block the revocation.
+        var whole = await File.ReadAllTextAsync(key);
+        await File.WriteAllTextAsync(key, whole[..^40]);
+        Assert.Matches("warning: .*server.pem: .*corrupt", await ReloadAsync(server));
+        Assert.Equal((false, true), (await AdmitsAsync(server, "stolen"), await AdmitsAsync(server, "app")));
+        await File.WriteAllTextAsync(key, whole);
+        await Task.WhenAll(_ensemble.Servers.Select(each => ReloadAsync(each)));
 
         await File.WriteAllTextAsync(file, "app");
         Assert.Contains($"{List}:1: expected", await ReloadAsync(server, "!"));

@@ -197,6 +197,55 @@ public sealed class CertificatesTests : SecurityScratch
             await RefusalOfAsync(Maker.Issue(Authority, "alice", extension: NoSignatures)));
     }
 
+    [Theory]
+    [InlineData("", "ssl.")]
+    [InlineData(Quorum, "ssl.quorum.")]
+    public void A_reload_applies_a_certificate_that_was_written_just_now(string setting, string prefix)
+    {
+        Start(setting);
+        var renewed = Maker.Issue(Authority, "a");
+        WriteKey(renewed);
+        File.SetLastWriteTimeUtc(PathOf("server.pem"), Clock.GetUtcNow().UtcDateTime);
+
+        Assert.Equal([$"certificates: new connections use the new files of {prefix}*"], Started.Reload());
+
+        Assert.Equal(renewed.Thumbprint, Security.Stores.Current.Certificate!.TargetCertificate.Thumbprint);
+        Assert.Empty(Started.Reload());
+    }
+
+    [Theory]
+    [InlineData("server.pem")]
+    [InlineData("ca.pem")]
+    public async Task Each_reload_warns_of_a_corrupt_store_until_it_is_repaired(string file)
+    {
+        Start();
+        var whole = File.ReadAllText(PathOf(file));
+        Write(file, whole[..^40]);
+
+        var warning = Assert.Single(Started.Reload());
+        Clock.Advance(TimeSpan.FromSeconds(10));
+
+        Assert.Matches($"^warning: .*{file}: .*corrupt", warning);
+        Assert.Equal([warning], Started.Reload());
+        Assert.Null(await RefusalOfAsync(Maker.Issue(Authority, "alice")));
+        Write(file, whole);
+        Assert.Empty(Started.Reload());
+    }
+
+    [Fact]
+    public void A_doubtful_line_of_the_revoked_list_is_logged_once_at_the_start_or_when_it_appears()
+    {
+        const string Joined = "2030-01-31T12:00:00Z CN=a2030-01-31T12:00:00Z CN=b";
+        Start($"revokedCertificatesFile={Write("revoked", Joined)}");
+        Assert.Equal(1, Logged.AsSpan().Count("may lock out nothing"));
+
+        Write("revoked", $"{Joined}\n# stolen2030-01-31T12:00:00Z CN=c");
+        Clock.Advance(TimeSpan.FromSeconds(30));
+
+        Assert.Equal(2, Logged.AsSpan().Count("may lock out nothing"));
+        Assert.Equal(2, Started.Revoked.Warnings.Count);
+    }
+
     private void AssertKept(string reason)
     {
         var before = Security.Stores.Current;

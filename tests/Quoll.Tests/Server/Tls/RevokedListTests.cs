@@ -26,6 +26,61 @@ public sealed class RevokedListTests : IDisposable
         Assert.Null(list.CutoffOf("CN=app"));
     }
 
+    [Theory]
+    [InlineData(@"O=M\C3\BCller", "O=Müller")]
+    [InlineData(@"O = m\xc3\xbcller", "O=Müller")]
+    [InlineData("O=Mu\u0308ller", "O=Müller")]
+    [InlineData("O=Škoda Łódź", "O=S\u030Ckoda Ło\u0301dz\u0301")]
+    [InlineData(@"O=\E6\9D\B1\E4\BA\AC", "O=東京")]
+    [InlineData(@"O=a=b#c\;d\2Ce", @"O=a\=b\#c\;d\,e")]
+    [InlineData("O=A+B", @"O=A\+B")]
+    [InlineData("UID = b + CN = a", "CN=a+UID=b")]
+    [InlineData("O=Shop; CN=app", "CN=app,O=Shop")]
+    [InlineData("O=Big\u00A0 Sh\u00ADop", "O=Big Shop")]
+    [InlineData("CN=app", @"CN=\00a\00p\00p")]
+    public void A_subject_matches_as_other_tools_and_editors_write_it(string written, string certificate) =>
+        Assert.Equal(Noon, Read(At(written)).CutoffOf(certificate));
+
+    [Theory]
+    [InlineData("O=Müller", "O=Muller")]
+    [InlineData("O=Mu\u0308ller", "O=Múller")]
+    [InlineData(@"O=M\C3\BCller", @"O=M\\C3\\BCller")]
+    [InlineData("CN=app,O=Shop", @"CN=app\,O\=Shop")]
+    [InlineData("CN=a+UID=b", @"CN=a\+UID\=b")]
+    [InlineData("O=Big Shop", "O=BigShop")]
+    public void A_similar_subject_is_not_locked_out(string written, string certificate) =>
+        Assert.Null(Read(At(written)).CutoffOf(certificate));
+
+    // Servers of 0.2.1565 report this fingerprint, and doctor fails if two servers differ.
+    [Fact]
+    public void Spellings_of_one_subject_share_the_latest_cutoff_but_keep_their_fingerprint()
+    {
+        var list = Read(At("O=M\\C3\\BCller\n2029-01-01T00:00:00Z O=Müller\n2029-01-01T00:00:00Z O=Mu\u0308ller"));
+
+        Assert.Equal((3, "2140f970"), (list.Names.Count, list.Fingerprint));
+        Assert.Equal(Noon, list.CutoffOf("O=Müller"));
+    }
+
+    [Theory]
+    [InlineData("CN=app2030-01-31T12:00:00Z CN=other", 1)]
+    [InlineData("CN=app# stolen", 1)]
+    [InlineData("CN=app/O=Shop", 1)]
+    [InlineData("CN=app,1.2.840.113549.1.9.1=app@example.org", 1)]
+    [InlineData("CN=app\n# stolen2030-01-31T12:00:00Z CN=other", 2)]
+    public void A_line_that_probably_matches_nothing_is_named_and_the_others_apply(string text, int line)
+    {
+        var list = Read(At($"{text}\n2030-01-31T12:00:00Z {Subject}"));
+
+        Assert.Contains($"{_file}:{line}: this line may lock out nothing", Assert.Single(list.Warnings));
+        Assert.Equal(Noon, list.CutoffOf(Subject));
+    }
+
+    [Theory]
+    [InlineData(@"CN=a\=b\#c+UID=d,1.2.840.113549.1.9.1=#160161")]
+    [InlineData("CN=app\n#2030-01-31T12:00:00Z CN=old\n# not yet: 2030-01-31T12:00:00Z CN=new\n")]
+    public void Subjects_from_whoami_and_disabled_lines_get_no_warning(string text) =>
+        Assert.Empty(Read(At(text)).Warnings);
+
     [Fact]
     public void A_file_in_UTF16_is_read() => Assert.Equal(
         Noon, Read(Encoding.Unicode.GetBytes("\uFEFF2030-01-31T12:00:00Z CN=grüße")).CutoffOf("CN=grüße"));
@@ -54,6 +109,8 @@ public sealed class RevokedListTests : IDisposable
         Assert.Throws<KeyStoreException>(() => RevokedList.Read($"{_file}.missing"));
         Assert.Throws<KeyStoreException>(() => Read(Encoding.Latin1.GetBytes("2030-01-31T12:00:00Z CN=grüße")));
     }
+
+    private static byte[] At(string subject) => Encoding.UTF8.GetBytes($"2030-01-31T12:00:00Z {subject}");
 
     private RevokedList Read(byte[] bytes)
     {

@@ -29,6 +29,8 @@ public abstract class SecurityScratch : StoreScratch, ILogger
 
     private protected ConnectionSecurity Security => _certificates!.ForClients ?? _certificates.ForPeers!;
 
+    private protected Certificates Started => _certificates!;
+
     private protected string Logged => string.Join('\n', _log);
 
     public override void Dispose()
