@@ -32,13 +32,13 @@ internal sealed class PastCommands
             ? "List the changes of a znode from transaction logs or backups.\n"
                 + "quoll history /app/config --data /etc/quoll/zoo.cfg"
             : "List the last commands, with their numbers. With a path, list the changes of that znode instead.";
-        return shell.Define("history", help, async invocation =>
+        return shell.Define("history", help, StreamedOutput.Of(async invocation =>
         {
             if (invocation.Parsed.GetValue(path) is { } at)
                 await ListAsync(invocation, await SourceOfAsync(invocation, at), RealPath(invocation, at));
             else
                 listCommands!();
-        }, path, Data, Logs);
+        }), path, Data, Logs);
     }
 
     /// <summary>Reads a znode as it was at a point, and says which moment that is.</summary>

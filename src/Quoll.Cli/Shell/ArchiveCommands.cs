@@ -24,7 +24,7 @@ internal static class ArchiveCommands
         var past = new PastCommands();
         var moment = MomentText.Option("Export the state at this time or zxid, from a server's files or from backups.");
         var help = "Export a znode and all below it as lines of JSON.\nquoll export /app -f app.jsonl";
-        return shell.Define("export", help, async invocation =>
+        return shell.Define("export", help, StreamedOutput.Of(async invocation =>
         {
             var (root, point) = (invocation.Get(path), invocation.Get(moment));
             var znodes = point != default || invocation.Get(past.Data) is not null
@@ -43,7 +43,7 @@ internal static class ArchiveCommands
 
             if (invocation.Get(file) is { } written)
                 invocation.Show(() => $"{count} znodes were written to {written}", () => count);
-        }, path, file, ephemerals, moment, past.Data, past.Logs);
+        }, invocation => invocation.Get(file) is null), path, file, ephemerals, moment, past.Data, past.Logs);
     }
 
     // Replace an existing file only when the export is complete.
@@ -117,7 +117,9 @@ internal static class ArchiveCommands
         var other = ShellCommands.Value<string?>("--other",
             "Servers of the second subtree, if it is in another ensemble.", "list");
         var help = "Compare two subtrees; the exit code is 1 if they differ.\nquoll diff /app /app --other zk2:2181";
-        return shell.Define("diff", help, async invocation =>
+
+        // The exit code is the answer, so the command needs a first difference before it may end without a reader.
+        return shell.Define("diff", help, StreamedOutput.Of(async invocation =>
         {
             var client = await invocation.ConnectAsync();
             await using var second = invocation.Get(other) is { } servers
@@ -131,7 +133,7 @@ internal static class ArchiveCommands
 
             (IAsyncEnumerable<Visited>, string) Walk(ZooKeeperClient from, Argument<string> root) => (
                 Subtree.WalkAsync(from, invocation.Get(root), SubtreeParts.Data | SubtreeParts.Acl, invocation.Stop), invocation.Get(root));
-        }, left, right, other);
+        }, invocation => invocation.ExitCode == ExitCode.Refused), left, right, other);
     }
 
     private static void Show(Invocation invocation, Difference difference)

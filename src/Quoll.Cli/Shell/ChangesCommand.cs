@@ -21,7 +21,7 @@ internal static partial class ChangesCommand
             "Show every change of a znode and its subtree, in order.\n"
             + "quoll changes /app --follow\n"
             + "quoll changes /app --after 0x100000007 -o json";
-        return shell.Define("changes", help, async invocation =>
+        return shell.Define("changes", help, StreamedOutput.Of(async invocation =>
         {
             var start = invocation.Get(after) ?? (invocation.Get(follow) ? "now" : "oldest");
             if (!Start().IsMatch(start))
@@ -44,7 +44,7 @@ internal static partial class ChangesCommand
             }
 
             FeedChange Strip(FeedChange change) => change with { Path = Paths.Strip(root, change.Path) };
-        }, path, follow, after);
+        }), path, follow, after);
     }
 
     private static void Show(FeedLine line, Invocation invocation)

@@ -4,7 +4,6 @@ using System.Security.Authentication;
 using System.Text;
 using System.Text.Json;
 using Quoll.Admin.Shapes;
-using Quoll.Cli.Platform;
 using Quoll.Server.Status;
 using Quoll.Tools.StatusClient;
 
@@ -80,7 +79,7 @@ internal sealed class FeedClient(Invocation invocation, string query, Action<Fee
                 return fault;
             take(lines.Current);
             (After, _lines) = (lines.Current.Zxid, _lines + 1);
-            if (lines.Current.Type == FeedLine.End || SystemTerminal.HasLostItsReader())
+            if (lines.Current.Type == FeedLine.End)
                 return null;
         }
     }

@@ -27,7 +27,7 @@ internal static class FileCommands
         };
         var help = "List the transactions of a log file, or of all logs in a directory.\nquoll log /var/lib/zookeeper\n"
             + "quoll log one/version-2/log.100000001 --compare two/version-2/log.100000001";
-        return shell.Define("log", help, invocation =>
+        return shell.Define("log", help, StreamedOutput.Of(invocation =>
         {
             if (invocation.Get(other) is { } second)
             {
@@ -38,7 +38,7 @@ internal static class FileCommands
 
             foreach (var each in LogsIn(invocation.Get(file)))
                 Show(invocation, each, isListed: !invocation.Get(verify));
-        }, file, verify, other.AcceptExistingOnly());
+        }), file, verify, other.AcceptExistingOnly());
     }
 
     // Returns all logs of a directory, or of its subdirectory version-2, oldest first.
@@ -60,8 +60,10 @@ internal static class FileCommands
         {
             var txn = log.Current;
             (count, last) = (count + 1, txn.Zxid);
-            if (isListed)
-                invocation.Show(() => txn.ToString(), () => ToJson(txn));
+            if (!isListed)
+                continue;
+            invocation.Stop.ThrowIfCancellationRequested();
+            invocation.Show(() => txn.ToString(), () => ToJson(txn));
         }
 
         var followed = log.IsFollowed ? ", followed by complete ones" : "";
@@ -85,7 +87,7 @@ internal static class FileCommands
             Description = "Show the differences from another snapshot; the exit code is 1 if they differ.",
         };
         var help = "List the znodes of a snapshot file.\nquoll snapshot --verify data/version-2/snapshot.0";
-        return shell.Define("snapshot", help, invocation =>
+        return shell.Define("snapshot", help, StreamedOutput.Of(invocation =>
         {
             if (invocation.Get(other) is { } second)
             {
@@ -98,6 +100,7 @@ internal static class FileCommands
             {
                 if (isListed)
                 {
+                    invocation.Stop.ThrowIfCancellationRequested();
                     invocation.Show(
                         () => $"{path} ({data.Length} bytes, version {stat.Version}, mzxid 0x{stat.Mzxid:x})",
                         () => ToJson(path, data, stat));
@@ -110,7 +113,7 @@ internal static class FileCommands
                     () => $"{listing.Znodes} znodes, {listing.Bytes} bytes of data, {listing.Sessions} sessions",
                     () => new JsonObject { ["znodes"] = listing.Znodes, ["bytes"] = listing.Bytes, ["sessions"] = listing.Sessions });
             }
-        }, file, verify, other.AcceptExistingOnly());
+        }), file, verify, other.AcceptExistingOnly());
     }
 
     private static JsonObject ToJson(TxnText txn) => new()

@@ -15,7 +15,8 @@ internal static class ReadCommands
     {
         var (path, stat, watch) = (ShellCommands.PathOrRoot(shell), ShellCommands.StatFlag(), new WatchFlag());
         var recursive = new Option<bool>("-R") { Description = "Recursive: list all descendants." };
-        return shell.Define("ls", "List the children of a znode.\nquoll ls -R /app", async invocation =>
+        var help = "List the children of a znode.\nquoll ls -R /app";
+        return shell.Define("ls", help, StreamedOutput.Of(async invocation =>
         {
             var (client, at) = (await invocation.ConnectAsync(), invocation.Get(path));
             if (invocation.Get(recursive))
@@ -43,7 +44,7 @@ internal static class ReadCommands
                 () => invocation.Get(stat) ? $"{names}\n{StatText.Write(children.Stat)}" : names,
                 () => JsonAnswer.Array(children.Names));
             await WatchCommands.FollowAsync(invocation, changed, WatchKinds.Children);
-        }, path, stat, watch.Option, recursive, watch.Word);
+        }, invocation => invocation.Get(recursive)), path, stat, watch.Option, recursive, watch.Word);
     }
 
     private static Command Get(ShellContext shell)

@@ -1,6 +1,19 @@
+using Microsoft.Win32.SafeHandles;
+using Quoll.Cli.Platform;
 using Quoll.Tools.Subtrees;
 
 namespace Quoll.Cli.Shell;
+
+/// <summary>When the console shows progress, which it writes to standard error.</summary>
+internal enum ProgressDisplay
+{
+    Never,
+
+    /// <summary>Results go to a pipe, whose reader may print them on the same terminal.</summary>
+    UntilFirstResult,
+
+    Always,
+}
 
 /// <summary>Writes results, errors and questions. Output that arrives while the user types appears above the typed line.</summary>
 /// <param name="output">For results.</param>
@@ -16,7 +29,7 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
     /// <summary>The line that the user is typing, if any. It is hidden while other output is written.</summary>
     public LineEditor? Editor { get; set; }
 
-    /// <summary>A user reads the output and types the input: colours, questions and progress are useful.</summary>
+    /// <summary>A user reads the output and types the input: colours and questions are useful.</summary>
     public bool IsTerminal => isTerminal;
 
     /// <summary>Results go to a terminal, even if the input is a script.</summary>
@@ -27,6 +40,11 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
 
     /// <summary>Begins each line of an error, to give it a priority in systemd's journal.</summary>
     public string ErrorPrefix { get; init; } = "";
+
+    public ProgressDisplay ProgressDisplay { get; set; } = isTerminal ? ProgressDisplay.Always : ProgressDisplay.Never;
+
+    /// <summary>Tells whether results go to a pipe that nobody reads.</summary>
+    public Func<bool> HasLostItsReader { get; init; } = () => false;
 
     public TextReader Input => input;
 
@@ -41,6 +59,10 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
         EscapesOutput = !Console.IsOutputRedirected,
         EscapesErrors = !Console.IsErrorRedirected,
         ErrorPrefix = JournalFormatter.ErrorPrefix,
+        ProgressDisplay = Console.IsErrorRedirected ? ProgressDisplay.Never
+            : Console.IsOutputRedirected && !IsOutputAFile() ? ProgressDisplay.UntilFirstResult
+            : ProgressDisplay.Always,
+        HasLostItsReader = SystemTerminal.HasLostItsReader,
     };
 
     /// <summary>Writes to standard error. A job must go on if its log's disk is full, or its terminal closed.</summary>
@@ -66,6 +88,7 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
             return false;
         lock (_gate)
         {
+            RemoveProgressFor(output);
             output.Flush();
             stream.Write(bytes);
             stream.Flush();
@@ -102,10 +125,10 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
     /// <summary>Shows the progress of long work. The next output overwrites it, and null removes it.</summary>
     public void Progress(string? text)
     {
-        if (!isTerminal)
-            return;
         lock (_gate)
         {
+            if (ProgressDisplay == ProgressDisplay.Never)
+                return;
             if (text is not null || _hasProgress)
                 errors.Write($"\r\e[K{Escape(text ?? "")}");
             errors.Flush();
@@ -145,6 +168,23 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
     public static bool IsCommand(char letter) => (char.IsControl(letter) && letter is not ('\n' or '\t'))
         || letter is (>= '\u202a' and <= '\u202e') or (>= '\u2066' and <= '\u2069');
 
+    private static bool IsOutputAFile()
+    {
+        if (OperatingSystem.IsWindows())
+            return false;
+        using var handle = new SafeFileHandle(1, ownsHandle: false);
+        using var stream = new FileStream(handle, FileAccess.Write, bufferSize: 0);
+        return stream.CanSeek;
+    }
+
+    private void RemoveProgressFor(TextWriter writer)
+    {
+        if (_hasProgress)
+            Progress(null);
+        if (writer == output && ProgressDisplay == ProgressDisplay.UntilFirstResult)
+            ProgressDisplay = ProgressDisplay.Never;
+    }
+
     private void WriteError(string text, string? colour)
     {
         // Both streams may lead to the same file, so keep their order.
@@ -158,9 +198,9 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
             text = Escape(text);
         lock (_gate)
         {
-            if (Editor is not null || _hasProgress)
+            RemoveProgressFor(writer);
+            if (Editor is not null)
                 output.Write("\r\e[K");
-            _hasProgress = false;
             writer.WriteLine(colour is null ? text : $"{colour}{text}\e[0m");
             if (flush)
                 writer.Flush();

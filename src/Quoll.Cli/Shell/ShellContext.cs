@@ -111,7 +111,16 @@ internal sealed class ShellContext(ShellSettings settings, ShellConsole console)
         try
         {
             var invocation = new Invocation(this, parsed, stop);
-            await run(invocation);
+            try
+            {
+                await run(invocation);
+            }
+            finally
+            {
+                // A failure to write the last lines, as on a full disk, is reported like any other.
+                console.Flush();
+            }
+
             return invocation.ExitCode;
         }
         catch (Exception e) when (CodeOf(e, stop) is { } code)
@@ -122,7 +131,6 @@ internal sealed class ShellContext(ShellSettings settings, ShellConsole console)
         finally
         {
             console.Progress(null);
-            console.Flush();
             if (!IsInteractive)
                 await CloseAsync();
         }

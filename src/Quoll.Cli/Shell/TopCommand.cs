@@ -22,7 +22,7 @@ internal static class TopCommand
         sort.AcceptOnlyFromAmong("requests", "watches");
         var help = "Show the servers, and the busiest clients, operations and paths; q quits.\n"
             + "quoll top --server zk1:2181\nquoll top -n 1 --sort watches";
-        return shell.Define("top", help, async invocation =>
+        return shell.Define("top", help, StreamedOutput.Of(async invocation =>
         {
             var period = TimeSpan.FromSeconds(Math.Clamp(invocation.Get(every)!.Value.TotalSeconds, 0.1, 3600));
             await using var survey = new ShellSurvey(invocation);
@@ -33,7 +33,7 @@ internal static class TopCommand
                 await WriteAsync(invocation, TakeAsync, period, updates, invocation.Get(all));
 
             Task<TopSample> TakeAsync() => TopSample.TakeAsync(survey, invocation, invocation.Get(sort) ?? "requests");
-        }, every, count, sort, all);
+        }), every, count, sort, all);
     }
 
     // For a file, a pipe or a single view: writes one view after the other.

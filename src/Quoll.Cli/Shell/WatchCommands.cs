@@ -42,7 +42,8 @@ internal static class WatchCommands
             HelpName = "mode",
         };
         mode.AcceptOnlyFromAmong("PERSISTENT", "PERSISTENT_RECURSIVE", "persistent", "persistent_recursive");
-        return shell.Define("addWatch", "Report each change of a znode.\nquoll addWatch -m PERSISTENT /app", async invocation =>
+        var help = "Report each change of a znode.\nquoll addWatch -m PERSISTENT /app";
+        return shell.Define("addWatch", help, StreamedOutput.Of(async invocation =>
         {
             var recursive = invocation.Get(mode)!.EndsWith("RECURSIVE", StringComparison.OrdinalIgnoreCase);
             var client = await invocation.ConnectAsync();
@@ -53,7 +54,7 @@ internal static class WatchCommands
                 _ = invocation.Shell.Watches.ShowAsync(stream, kind, CancellationToken.None);
             else
                 await FollowAsync(invocation, client, stream, kind);
-        }, path, mode);
+        }, _ => shell.IsSingleCommand), path, mode);
     }
 
     private static async Task FollowAsync(

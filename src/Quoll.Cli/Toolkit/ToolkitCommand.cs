@@ -41,7 +41,8 @@ internal static class ToolkitCommand
         {
             Description = "Copy the transactions before the first corrupt record to FILE.fixed.",
         };
-        return shell.Define("log", "List the transactions of a log as TxnLogToolkit does.", invocation =>
+        var help = "List the transactions of a log as TxnLogToolkit does.";
+        return shell.Define("log", help, StreamedOutput.Of(invocation =>
         {
             var log = invocation.Get(file);
             if (invocation.Get(until) is { } zxid)
@@ -50,7 +51,7 @@ internal static class ToolkitCommand
                 Repair(invocation, log);
             else
                 List(invocation, log);
-        }, file, until, repair);
+        }), file, until, repair);
     }
 
     private static void List(Invocation invocation, FileInfo file)
@@ -59,8 +60,14 @@ internal static class ToolkitCommand
         invocation.Console.Line("ZooKeeper Transactional Log File with dbid 0 txnlog format version 2");
         var count = 0;
         for (; log.TryRead(out var txn); count++)
-            invocation.Console.Line(ToolkitTxn.Write(txn));
+            Print(invocation, ToolkitTxn.Write(txn));
         invocation.Console.Line($"EOF reached after {count} txns.");
+    }
+
+    private static void Print(Invocation invocation, string line)
+    {
+        invocation.Stop.ThrowIfCancellationRequested();
+        invocation.Console.Line(line);
     }
 
     private static void Repair(Invocation invocation, FileInfo log)
@@ -89,7 +96,8 @@ internal static class ToolkitCommand
         var file = File();
         var data = new Option<bool>("--data") { Description = "Show the data of each znode, in base64." };
         var json = new Option<bool>("--json") { Description = "Print the znode sizes in ncdu's JSON format." };
-        return shell.Define("snapshot", "List the znodes of a snapshot as SnapshotFormatter does.", invocation =>
+        var help = "List the znodes of a snapshot as SnapshotFormatter does.";
+        return shell.Define("snapshot", help, StreamedOutput.Of(invocation =>
         {
             var snapshot = invocation.Get(file);
             var tree = Read(snapshot, new SizeTree());
@@ -101,10 +109,10 @@ internal static class ToolkitCommand
 
             // Apache's tool counts the root twice.
             invocation.Console.Line($"ZNode Details (count={tree.At("/")!.Sum().Below + 2}):");
-            var details = Read(snapshot, new SnapshotDetails(invocation.Console.Line, invocation.Get(data)));
+            var details = Read(snapshot, new SnapshotDetails(line => Print(invocation, line), invocation.Get(data)));
             var named = DataFiles.Snapshots(Disk, snapshot.DirectoryName!).Find(each => each.Path == snapshot.FullName);
             details.WriteEnd(named.Zxid.Value);
-        }, file, data, json);
+        }), file, data, json);
     }
 
     private static Command Summary(ShellContext shell)

@@ -2,7 +2,7 @@ using Quoll.Cli.Shell;
 
 namespace Quoll.Tests.Cli;
 
-/// <summary>Text that clients have chosen cannot control a terminal.</summary>
+/// <summary>Text that clients have chosen cannot control a terminal, and progress stays out of the results.</summary>
 public sealed class ShellConsoleTests
 {
     private const string Raw = "\e[8mä\u009b\r\b\tb\r\nc";
@@ -27,6 +27,27 @@ public sealed class ShellConsoleTests
 
         Assert.Equal($"{Escaped}|{Escaped}|", (isOutput ? output : errors).ToString());
         Assert.Equal($"{Raw}|{Raw}|", (isOutput ? errors : output).ToString());
+    }
+
+    [Theory]
+    [InlineData(true, "\r\e[Kone\r\e[Knote|\r\e[Ktwo\r\e[K")]
+    [InlineData(false, "\r\e[Kone\r\e[Knote|\r\e[Ktwo\r\e[K\r\e[Kthree")]
+    public void Progress_goes_to_standard_error_and_ends_with_the_first_result_for_a_pipe(bool isPipe, string shown)
+    {
+        using StringWriter output = new() { NewLine = "|" }, errors = new() { NewLine = "|" };
+        var console = new ShellConsole(output, errors, TextReader.Null, isTerminal: false)
+        {
+            ProgressDisplay = isPipe ? ProgressDisplay.UntilFirstResult : ProgressDisplay.Always,
+        };
+
+        console.Progress("one");
+        console.Note("note");
+        console.Progress("two");
+        console.Line("result");
+        console.Progress("three");
+
+        Assert.Equal("result|", output.ToString());
+        Assert.Equal(shown, errors.ToString());
     }
 
     [Fact]
