@@ -1,13 +1,13 @@
 #!/bin/bash
 # Measures the shell's commands, and zkCli.sh where it has the same ones, on one server of each kind. Prints the medians as Markdown.
 #   bench/shell.sh [options of lib.sh] [part...]
-# Parts: get list archive; all by default. --write updates the tables in docs/internals/benchmarks.md.
+# Parts: get list archive cleanup; all by default. --write updates the tables in docs/internals/benchmarks.md.
 cd "$(dirname "$0")/.."
 . bench/lib.sh
 rounds=5
-parse_arguments "get list archive" "$@"
+parse_arguments "get list archive cleanup" "$@"
 is_among apache "${kinds[@]}" || refuse "these tables need Apache's server"
-mapfile -t parts < <(named_or_all get list archive)
+mapfile -t parts < <(named_or_all get list archive cleanup)
 wide=$((quick ? 100 : 1000))   # an archive has the square of this number of znodes
 zkcli=/usr/share/zookeeper/bin/zkCli.sh
 
@@ -99,6 +99,40 @@ run_archive() {
       row "\`quoll $what\`" "$(result "$what-quoll")" "$(result "$what-apache")"
     done
   } | publish shell-archive
+}
+
+# Prints an archive of a znode with $1 children. The names of nine in ten end in -done.
+tasks() { # count
+  awk -v n="$1" 'BEGIN {
+    printf "{\"path\":\"\",\"data\":\"\"}\n"
+    for (i = 0; i < n; i++) printf "{\"path\":\"/task-%07d-%s\",\"data\":\"\"}\n", i, i % 10 ? "done" : "open"
+  }'
+}
+
+# Both commands start with the same children, in the same parent. Runs only once, like run_archive.
+run_cleanup() {
+  local kind server left all=$((wide * wide)) ratios=()
+  tasks "$all" > "$work/tasks.jsonl"
+  for kind in "${kinds[@]}"; do
+    server=(--server "$(at "$kind")" --timeout 60s)
+    "$quoll" import "${server[@]}" /tasks -f "$work/tasks.jsonl" > /dev/null
+    measure "$quoll" deleteall "${server[@]}" /tasks --yes > "$work/whole-$kind.runs"
+    "$quoll" import "${server[@]}" /tasks -f "$work/tasks.jsonl" > /dev/null
+    measure "$quoll" find "${server[@]}" /tasks --name '*-done' --older 0s --delete --yes > "$work/matches-$kind.runs"
+    left=$("$quoll" getAllChildrenNumber "${server[@]}" /tasks)
+    [ "$left" = $((all / 10)) ] || { echo "find --delete has left $left of $all znodes" >&2; exit 1; }
+    "$quoll" deleteall "${server[@]}" /tasks --yes
+    say "$kind: deleteall $(result "whole-$kind"), find --delete $(result "matches-$kind")"
+  done
+  for kind in quoll apache; do
+    ratios+=("$(calc "$(cut -d ' ' -f 1 "$work/matches-$kind.runs") / $(cut -d ' ' -f 1 "$work/whole-$kind.runs")") ×")
+  done
+  {
+    heading "$all children of one znode, one run" "on Quoll" "on Apache"
+    row '`quoll deleteall`' "$(result whole-quoll)" "$(result whole-apache)"
+    row "\`quoll find --delete\` of $((all * 9 / 10))" "$(result matches-quoll)" "$(result matches-apache)"
+    row "ratio of the times" "${ratios[@]}"
+  } | publish shell-cleanup
 }
 
 for part in "${parts[@]}"; do

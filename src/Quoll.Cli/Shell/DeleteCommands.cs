@@ -16,7 +16,16 @@ internal static class DeleteCommands
         var (path, version) = (ShellCommands.Path(shell), ShellCommands.Version());
         return shell.Define("delete", "Delete a znode that has no children.\nquoll delete -v 3 /app/old", async invocation =>
         {
-            await (await invocation.ConnectAsync()).DeleteAsync(invocation.Get(path), invocation.Get(version), invocation.Stop);
+            var client = await invocation.ConnectAsync();
+            try
+            {
+                await client.DeleteAsync(invocation.Get(path), invocation.Get(version), invocation.Stop);
+            }
+            catch (BadVersionException e) when (!shell.IsZkCli)
+            {
+                var remedy = "The znode has a different version: read it again before you delete it.";
+                throw new ShellException(Errors.Explain(e, client, remedy));
+            }
         }, path, version);
     }
 
@@ -65,7 +74,17 @@ internal static class DeleteCommands
             // A znode was deleted meanwhile, or has new children. Delete the others one by one.
             Repeat = path => client.TryDeleteAsync(path, cancellationToken: invocation.Stop).AsTask(),
         };
-        await batches.DeleteAsync(found, () => invocation.Console.Progress($"{batches.Done} of {found.Count} deleted"));
+        try
+        {
+            await batches.DeleteAsync(
+                found, () => invocation.Console.Progress($"{batches.Done} of {found.Count} deleted"));
+        }
+        catch (NotEmptyException e) when (!invocation.Shell.IsZkCli)
+        {
+            throw new ShellException(Errors.Explain(
+                e, client, "Another client has created a znode there meanwhile, so the subtree is still in use. "
+                + "The command has stopped, and may have deleted a part of it. ls -R lists what remains."));
+        }
     }
 
     // Servers before 3.6 do not support the count, so do not request it for a znode without children.

@@ -6,7 +6,10 @@ namespace Quoll.Cli.Shell;
 /// <summary>Messages for errors: zkCli's text first, then the server that returned the error, then a remedy.</summary>
 internal static class Errors
 {
-    public static string Explain(ZooKeeperException e, ZooKeeperClient? client)
+    /// <param name="e">The error.</param>
+    /// <param name="client">The client that received it.</param>
+    /// <param name="remedy">Replaces the usual advice for this error.</param>
+    public static string Explain(ZooKeeperException e, ZooKeeperClient? client, string? remedy = null)
     {
         var words = e is TransactionFailedException { FailedIndex: >= 0 and var index }
             ? $"Nothing was done: operation {index + 1} was refused ({e.Error})"
@@ -16,7 +19,7 @@ internal static class Errors
 
         // The client's own message already names the server, and the request's outcome.
         var what = words is null ? e.Message : words + server;
-        var todo = e.Error switch
+        var todo = remedy ?? e.Error switch
         {
             ErrorCode.NoNode when e is not TransactionFailedException => null,
             ErrorCode.NoAuth => "whoami shows your identities, and getAcl shows who has access. "
@@ -27,7 +30,7 @@ internal static class Errors
                 + "In that case, specify a restricted ACL, "
                 + "or first restrict the parent's ACL with setAcl. "
                 + "With inheritAcls.refuseOpening, only the superuser may open a restricted ACL.",
-            ErrorCode.NotEmpty => "deleteall removes a znode with all below it.",
+            ErrorCode.NotEmpty => "Other clients may still need its children. ls lists them.",
             ErrorCode.BadVersion => "The znode has a different version: read it again, or omit the version.",
             ErrorCode.QuotaExceeded => "This write would exceed a hard quota. To see the limits, run listquota.",
             ErrorCode.ConnectionLoss =>

@@ -25,7 +25,7 @@ public sealed partial class PromptTests(RecipeServers servers)
             └── 7 (…)
         [zk] delete /app
         Node not empty: /app (asked …)
-        deleteall removes a znode with all below it.
+        Other clients may still need its children. ls lists them.
         [zk] deleteall /app
         Delete /app and the 3 znodes below it? [y/N] n
         Nothing was done.
