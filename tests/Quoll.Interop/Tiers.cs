@@ -56,6 +56,8 @@ internal sealed class Tiers(IXunitTestAssembly assembly) : XunitTestFrameworkDis
         "Security.NewMachineTests.*", "Security.TlsEnsembleTests.Each_server_can_be_elected*",
         "Security.TlsMemoryTests.*",
         "Shell.ElectOutageTests.*", "Shell.JobSignalTests.*cannot_write*", "Shell.MemberListTests.*",
+        "Shell.FindDeleteTests.*over_64_MiB*", "Shell.StreamedOutputTests.The_listing_of_a_file*",
+        "Shell.SessionEndingTests.A_local*", "Shell.SessionEndingTests.With_TLS*",
     ];
 
     public static bool Matches(string pattern, string test) =>

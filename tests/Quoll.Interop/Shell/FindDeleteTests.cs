@@ -285,7 +285,8 @@ public sealed class FindDeleteTests(RecipeServers servers) : IAsyncDisposable
         for (var i = 0; i < 68; i++)
             await client.CreateAsync($"/wide/{i}{new string('x', 1_000_000)}");
 
-        var (code, _, errors) = await new InProcessShell(server.Address).RunAsync("find / --name old --delete");
+        var shell = new InProcessShell(server.Address);
+        var (code, _, errors) = await shell.RunAsync("find / --name old --delete --timeout 60s");
 
         Assert.Equal(1, code);
         Assert.Contains("the client's MaxResponse is 67108864", errors);
