@@ -30,6 +30,16 @@ internal static partial class ServerLogMessages
         + "the newest changes are missing")]
     public static partial void NoLogs(this ILogger logger, string snapshots, string logs);
 
+    [LoggerMessage(602, LogLevel.Warning,
+        "{Path} belongs to root, so the server cannot start as the user who owns its directory. To repair that, run: "
+        + "sudo chown -R {User}:{Group} {Entry}")]
+    public static partial void BelongsToRoot(this ILogger logger, string path, uint user, uint group, string entry);
+
+    [LoggerMessage(603, LogLevel.Warning,
+        "cannot give {Path} to the user who owns its directory. Before you start the server as that user, run "
+        + "quoll doctor, which names the files to repair")]
+    public static partial void OwnerNotChanged(this ILogger logger, string path);
+
     [LoggerMessage(5, LogLevel.Warning, "{Remark}")]
     public static partial void RecoveryRemark(this ILogger logger, string remark);
 

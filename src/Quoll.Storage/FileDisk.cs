@@ -18,7 +18,11 @@ public sealed class FileDisk : IDisk
 
     internal SpaceReclaimer Reclaimer { get; init; } = new();
 
-    IDisk IDisk.Background => new FileDisk { IsReadOnly = IsReadOnly, Reclaimer = Reclaimer, IsChunked = true };
+    /// <summary>Set for a server's disk. The files that a tool creates stay with the user who has run it.</summary>
+    internal FolderOwner? Owner { get; init; }
+
+    IDisk IDisk.Background =>
+        new FileDisk { IsReadOnly = IsReadOnly, Reclaimer = Reclaimer, Owner = Owner, IsChunked = true };
 
     private bool IsChunked { get; init; }
 
@@ -47,13 +51,17 @@ public sealed class FileDisk : IDisk
                 $"{directory} is a link to {target}, which is missing or not a directory. Is its disk mounted?");
         }
 
+        Owner?.PrepareFolder(directory);
         Directory.CreateDirectory(directory);
     }
 
     public void SyncDirectory(string directory) => TrySyncDirectory(directory);
 
-    public IDiskFile Create(string path, bool direct = false) =>
-        Open(path, FileMode.Create, FileAccess.ReadWrite, direct);
+    public IDiskFile Create(string path, bool direct = false)
+    {
+        Owner?.PrepareTemporaryFile(path);
+        return Open(path, FileMode.Create, FileAccess.ReadWrite, direct);
+    }
 
     public IDiskFile Open(string path) =>
         Open(path, FileMode.Open, IsReadOnly ? FileAccess.Read : FileAccess.ReadWrite);

@@ -35,7 +35,9 @@ internal readonly record struct FileIdentity(ulong Device, ulong Inode, uint Use
     public bool TryCopyOwnerTo(SafeHandle file) => Libc.ChangeOwner(file, User, Group) == 0;
 
     /// <summary>Does the same for a new folder, unless it has any entry or is a link to another name.</summary>
-    public bool TryCopyOwnerToEmptyFolder(string path)
+    /// <param name="path">The new folder.</param>
+    /// <param name="isChild">True if the new folder must also be directly in this one.</param>
+    public bool TryCopyOwnerToEmptyFolder(string path, bool isChild = false)
     {
         // Another user may replace the path meanwhile, so the checks and the change use one open folder.
         var descriptor = Libc.Open(path + "/.", flags: 0);
@@ -43,6 +45,8 @@ internal readonly record struct FileIdentity(ulong Device, ulong Inode, uint Use
             return false;
         using var folder = new SafeFileHandle(descriptor, ownsHandle: true);
         var opened = new DirectoryInfo($"/proc/self/fd/{descriptor}");
+        if (isChild && Of($"{opened.FullName}/..") != this)
+            return false;
         var hasSameName = Path.GetFileName(opened.LinkTarget) == Path.GetFileName(path.TrimEnd('/'));
         return hasSameName && !opened.EnumerateFileSystemInfos().Any() && TryCopyOwnerTo(folder);
     }

@@ -3,13 +3,14 @@ using Quoll.Protocol.Platform;
 namespace Quoll.Server.Audit;
 
 /// <summary>The file of the audit log. Each write opens it again, so other programs may move, delete or truncate it at any time.</summary>
-internal sealed class AuditFile(string path)
+internal sealed class AuditFile(string path, FolderOwner? owner = null)
 {
     public string Path { get; } = path;
 
     /// <summary>Adds all of the lines; if that fails, none of them.</summary>
     public void Append(ReadOnlySpan<byte> lines)
     {
+        owner?.PrepareFile(Path, isPrivate: true);
         using var file = PrivateFiles.Open(Path, Options(), UnixFileMode.GroupRead);
         if (!file.CanSeek)
         {

@@ -38,7 +38,7 @@ internal sealed class AuditLog : IDisposable
     public AuditLog(AuditSettings settings, string dataDirectory, ILogger logger, Action onCapacityChanged)
     {
         _settings = settings;
-        _file = new AuditFile(PathOf(settings, dataDirectory));
+        _file = new AuditFile(PathOf(settings, dataDirectory), new FolderOwner(logger.OwnerNotChanged));
         _format = new AuditFormat(settings.IsJson);
         _logger = logger;
         _queue = new AuditQueue(QueueBytes, settings.WaitsWhenFull) { OnCapacityChanged = onCapacityChanged };
@@ -121,7 +121,7 @@ internal sealed class AuditLog : IDisposable
             _logger.AuditIncomplete(_file.Path, lost);
     }
 
-    private static string PathOf(AuditSettings settings, string dataDirectory) =>
+    public static string PathOf(AuditSettings settings, string dataDirectory) =>
         settings.File ?? Path.Combine(dataDirectory, "audit.log");
 
     private static StorageException Unwritable(string path, string? reason) =>

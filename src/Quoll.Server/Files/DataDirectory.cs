@@ -132,6 +132,7 @@ internal sealed class DataDirectory : IDisposable
     private void Lock(string directory)
     {
         var path = Path.Combine(directory, LockName);
+        (Disk as FileDisk)?.Owner?.PrepareFile(path);
         try
         {
             _locks.Add(new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));

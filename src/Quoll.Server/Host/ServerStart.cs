@@ -81,7 +81,11 @@ internal sealed class ServerStart(ServerConfig config, ILoggerFactory loggers, P
             if (checks.ForeignWriter is { } writer)
                 throw new StorageException($"the data directory is in use by another server: {writer}. Stop it first");
 
-            var disk = new FileDisk { DirectoryNotSynced = _context.Logger.DirectoryNotSynced };
+            var disk = new FileDisk
+            {
+                DirectoryNotSynced = _context.Logger.DirectoryNotSynced,
+                Owner = new(_context.Logger.OwnerNotChanged),
+            };
             var directory = Own(new DataDirectory(config.Storage, disk));
             var peer = new RunningPeer(_context, directory, PeerSettings.Of(config, share));
             _loop = peer.Loop;

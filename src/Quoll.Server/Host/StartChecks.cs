@@ -98,7 +98,10 @@ internal sealed class StartChecks(ServerConfig config, ILogger logger)
         var logs = DataFiles.Logs(Files.Disk, Files.Logs);
         var snapshots = DataFiles.Snapshots(Files.Disk, Files.Snapshots);
         var history = logs.Concat(snapshots.TakeLast(1)).Select(file => file.Path).ToList();
-        var locks = _directories.Select(directory => Path.Combine(directory, DataDirectory.LockName));
+        var locks = _directories.Select(directory => Path.Combine(directory, DataDirectory.LockName)).ToList();
+        string[] audit = config.Audit.Enabled ? [AuditLog.PathOf(config.Audit, config.Storage.DataDir)] : [];
+        foreach (var entry in locks.Concat([Files.Snapshots, Files.Logs, .. audit]).Distinct())
+            WarnOfRootsFile(entry, history.Where(file => Path.GetDirectoryName(file) == entry));
         var obstacles = new[] { Files.Snapshots, Files.Logs }.Select(WriteAccess.ObstacleToDirectory)
             .Concat(locks.Concat(ReplacesHistory ? [] : history).Select(WriteAccess.ObstacleToFile));
         if (obstacles.OfType<string>().FirstOrDefault() is { } obstacle)
@@ -113,6 +116,23 @@ internal sealed class StartChecks(ServerConfig config, ILogger logger)
             logger.NoLogs(Files.Snapshots, Files.Logs);
         if (history is [] && !ReplacesHistory)
             EmptyDirectory.RefuseIfLost(config, wasMember: SavedMembers is not null);
+    }
+
+    // Root can write any file, so its own checks pass where the next start of the service fails.
+    private void WarnOfRootsFile(string entry, IEnumerable<string> contents)
+    {
+        foreach (var path in contents.Prepend(entry).Where(path => FileIdentity.Of(path)?.User == 0))
+        {
+            var folder = FileIdentity.Of(Path.GetDirectoryName(Path.GetFullPath(path))!);
+            var obstacle = Directory.Exists(path)
+                ? WriteAccess.ObstacleToDirectory(path)
+                : WriteAccess.ObstacleToFile(path);
+            if (folder is { User: not 0 } owner && (FolderOwner.IsRoot || obstacle is not null))
+            {
+                logger.BelongsToRoot(path, owner.User, owner.Group, entry);
+                return;
+            }
+        }
     }
 
     private void CheckMember(QuorumSettings quorum, ReplayCache cache)
