@@ -71,8 +71,10 @@ files=$(names_in $list && echo $list)
 trap discard_copies EXIT
 copy_files
 add_user
+kind=upgrade
+if [ ! -e /$list ] || [ ! -e /usr/bin/quoll ]; then kind=first; fi
 # An upgrade does not bring back a file that the operator has moved away.
-if [ ! -e /$list ] || [ ! -e /usr/bin/quoll ]; then add_configuration; fi
+[ $kind = upgrade ] || add_configuration
 replace_files
 
 echo "Installed Quoll ${version%+*}."
@@ -87,6 +89,9 @@ systemctl daemon-reload
 if systemctl --quiet is-active quoll.service; then
   # If all servers of an ensemble upgraded at once, a restart here would stop the ensemble.
   echo "The running server keeps its version until you restart it: sudo systemctl restart quoll"
+elif [ $kind = first ] && ! /usr/share/quoll/serve --check; then
+  echo "Do not enable the service yet: at the next boot, it could take the other server's port."
+  echo "To replace an Apache server and keep its data, follow /usr/share/doc/quoll/start/install.md."
 else
   echo "To start the server, now and at each boot: sudo systemctl enable --now quoll"
   echo "To replace an Apache server and keep its data, first read /usr/share/doc/quoll/start/install.md."

@@ -29,7 +29,8 @@ scenario_archive() {
 
   local process
   process=$(property MainPID)
-  install_archive new | shows 'keeps its version until you restart it'
+  install_archive new 2> /root/errors | shows 'keeps its version until you restart it'
+  [ ! -s /root/errors ]
   has_property MainPID "$process"
   serves_version old
   systemctl restart quoll
@@ -101,28 +102,6 @@ scenario_archive_refusals() {
   dpkg --purge quoll
   install_archive new
   systemctl start quoll
-}
-
-scenario_archive_on_files_of_apache() {
-  dpkg --install /debs/zookeeper_*.deb
-  install -d --owner=zookeeper /opt/zookeeper/{conf,data}
-  printf '%s\n' dataDir=/opt/zookeeper/data clientPort=2181 admin.enableServer=false > /opt/zookeeper/conf/zoo.cfg
-  systemd-run --unit=apache --uid=zookeeper java -cp /usr/share/java/zookeeper.jar \
-    org.apache.zookeeper.server.quorum.QuorumPeerMain /opt/zookeeper/conf/zoo.cfg
-  install_archive new | shows 'To replace an Apache server'
-  serves localhost
-  quoll create /kept yes
-  systemctl stop apache
-
-  sample install /usr/bin/quoll | install -D --mode=644 /dev/stdin /etc/systemd/system/quoll.service.d/override.conf
-  sample install CONFIG= | install -D --mode=644 /dev/stdin /etc/systemd/system/quoll-backup.service.d/override.conf
-  systemctl daemon-reload
-  systemctl enable --now quoll
-  quoll get /kept | shows yes
-  systemctl reload quoll
-  chown zookeeper /var/backups/quoll
-  systemctl start quoll-backup
-  quoll get /kept --at 0x2 --data /var/backups/quoll | shows yes
 }
 
 scenario_archive_checklist() {

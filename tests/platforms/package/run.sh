@@ -14,6 +14,7 @@ cp --recursive --parents tests/{platforms,Quoll.Interop/Manual} packaging/servic
 if [[ $4 == archive* ]]; then
   cp "${2%/*}"/quoll-*-linux-"$(dpkg --print-architecture)".tar.gz "$files/quoll/new"
   cp "${3%/*}"/quoll-*-linux-"$(dpkg --print-architecture)".tar.gz "$files/quoll/old"
+  [ -z "${QUOLL_APACHE_39_JARS:-}" ] || install -D --mode=644 -t "$files/jars" "$QUOLL_APACHE_39_JARS"/*.jar
 fi
 [ "$4" != s3 ] || cp "$(command -v minio)" "$files"
 

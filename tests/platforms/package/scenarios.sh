@@ -7,6 +7,8 @@ set -e
 . tests/Quoll.Interop/Manual/scenes/security.sh
 . tests/Quoll.Interop/Manual/scenes/upgrade.sh
 . tests/platforms/package/archive.sh
+. tests/platforms/package/migration.sh
+. tests/platforms/package/root.sh
 . tests/platforms/package/takeover.sh
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_MODE=a
 reboot_code=133
@@ -86,7 +88,7 @@ after_reboot() {
 
   quoll backup verify /var/backups/quoll
   apt-get purge quoll
-  for path in /var/lib/quoll /etc/quoll /etc/needrestart/conf.d/quoll.conf; do [ ! -e $path ]; done
+  for path in /var/{lib,log}/quoll /etc/quoll /etc/needrestart/conf.d/quoll.conf; do [ ! -e $path ]; done
   [ -n "$(ls /var/backups/quoll)" ]
 }
 
