@@ -13,12 +13,14 @@ internal sealed class Certificates : IDisposable
     public const int DaysOfWarning = 14;
 
     private const int MaxNamed = 10;
+    private const int MaxNamedInADay = 1000;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
     private readonly ILogger _logger;
     private readonly TimeProvider _clock;
     private readonly ITimer _timer;
     private readonly Lock _reading = new();
     private readonly ConcurrentDictionary<string, ConnectionSecurity> _forHttp = [];
+    private readonly HashSet<string> _named = [];
     private DateTimeOffset _warned;
     private DateTimeOffset _warnedOfClients;
 
@@ -171,14 +173,18 @@ internal sealed class Certificates : IDisposable
         }
     }
 
+    // Names each subject once a day. Those that do not fit into a line follow in the next one.
     private void WarnOfClients()
     {
-        if (_clock.GetUtcNow() - _warnedOfClients < TimeSpan.FromDays(1))
+        if (_clock.GetUtcNow() - _warnedOfClients >= TimeSpan.FromDays(1))
+            _named.Clear();
+        var soon = Connected.Expiries()
+            .FindAll(client => DaysUntil(client.Ends) < DaysOfWarning && !_named.Contains(client.Subject));
+        if (soon.Count == 0 || _named.Count >= MaxNamedInADay)
             return;
-        var soon = Connected.Expiries().FindAll(client => DaysUntil(client.Ends) < DaysOfWarning);
-        if (soon.Count == 0)
-            return;
-        _warnedOfClients = _clock.GetUtcNow();
+        if (_named.Count == 0)
+            _warnedOfClients = _clock.GetUtcNow();
+        _named.UnionWith(soon.Take(MaxNamed).Select(client => client.Subject));
         var named = soon.Take(MaxNamed).Select(client => $"{client.Subject} ({client.Ends.ToUniversalTime():u})");
         var more = soon.Count > MaxNamed ? $"; and {soon.Count - MaxNamed} more" : "";
         _logger.ConnectedCertificatesExpire(string.Join("; ", named) + more);

@@ -127,7 +127,8 @@ internal static class NumberRules
         {
             yield return Finding.Warn(
                 $"{server}: a client is connected with a certificate that {Expires(days)}.",
-                "The server's log names the subject. Renew the certificate, and reconnect that client.");
+                "It may be your own certificate. The server's log names each client that stays connected for 10 "
+                + "seconds. Renew the certificate, and reconnect that client.");
         }
     }
 

@@ -51,17 +51,44 @@ public sealed class ConnectedCertificatesTests : IDisposable
     }
 
     [Fact]
-    public async Task One_line_a_day_names_at_most_ten_subjects_that_expire_within_fourteen_days()
+    public async Task The_log_names_each_subject_that_expires_within_fourteen_days_once_a_day_and_ten_in_a_line()
     {
         _certificates.Connected.Admit(await ConnectAsync("fine", from: -100, to: 20));
         for (var days = 2; days <= 13; days++)
             _certificates.Connected.Admit(await ConnectAsync($"app{days}", from: -100, to: days));
 
         _clock.Advance(TimeSpan.FromHours(23));
-        var line = Assert.Single(_log.Collector.GetSnapshot()).Message;
-        Assert.Matches(@"days: CN=app2 \(.*CN=app11 [^;]*; and 2 more", line);
+        Assert.Collection(
+            _log.Collector.GetSnapshot(),
+            line => Assert.Matches(@"days: CN=app2 \(.*CN=app11 [^;]*; and 2 more", line.Message),
+            line => Assert.Matches(@"days: CN=app12 [^;]*; CN=app13 [^;]*$", line.Message));
         _clock.Advance(TimeSpan.FromHours(2));
-        Assert.Equal(2, _log.Collector.Count);
+        Assert.Equal(4, _log.Collector.Count);
+    }
+
+    [Fact]
+    public async Task A_subject_that_connects_later_in_the_day_is_named_but_a_reconnect_is_not()
+    {
+        using (_certificates.Connected.Admit(await ConnectAsync("app", from: -100, to: 5)))
+            _clock.Advance(TimeSpan.FromMinutes(1));
+        _clock.Advance(TimeSpan.FromMinutes(1));
+        _certificates.Connected.Admit(await ConnectAsync("app", from: -100, to: 5));
+        _certificates.Connected.Admit(await ConnectAsync("other", from: -100, to: 5));
+
+        _clock.Advance(TimeSpan.FromMinutes(1));
+
+        Assert.Collection(
+            _log.Collector.GetSnapshot(),
+            line => Assert.Matches("days: CN=app [^;]*$", line.Message),
+            line => Assert.Matches("days: CN=other [^;]*$", line.Message));
+    }
+
+    [Fact]
+    public void The_advice_for_an_expiring_client_mentions_the_callers_own_certificate()
+    {
+        var findings = NumberRules.Judge("zk1", MonitorNumbers.Parse("zk_connected_certificate_days_left\t3")!);
+
+        Assert.Contains("your own certificate", Assert.Single(findings).Advice, StringComparison.Ordinal);
     }
 
     [Theory]
