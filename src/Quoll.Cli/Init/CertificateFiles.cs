@@ -13,6 +13,9 @@ internal sealed partial class CertificateFiles(
     /// <summary>The files that were left alone, each with the reason.</summary>
     public List<string> Kept { get; } = [];
 
+    /// <summary>The subjects of new certificates that servers would count as short-lived.</summary>
+    public HashSet<string> ShortLived { get; } = [];
+
     /// <summary>Returns false if the file is the operator's.</summary>
     public bool UpdatePem(string name, CertificateOwner owner)
     {
@@ -24,6 +27,8 @@ internal sealed partial class CertificateFiles(
             folder.Write(name, authority.Issue(owner, cutoff, expires));
 
         using var written = LoadPem(name);
+        if (written.Thumbprint != old?.Thumbprint && expires - written.NotBefore < ConnectedCertificates.ShortLived)
+            ShortLived.Add(owner.Subject);
         var trusted = new X509Certificate2Collection();
         trusted.ImportFromPem(folder.Read($"{Path.GetDirectoryName(name)}/{EnsembleAuthority.CertificateFile}"));
         return PeerTrust.WhyRefused(written, [], trusted, owner.Uses[0], now) is { } why

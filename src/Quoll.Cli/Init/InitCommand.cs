@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Security.Cryptography;
 using Quoll.Cli.Shell;
+using Quoll.Server.Config;
+using Quoll.Server.Tls;
 using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Init;
@@ -43,7 +45,7 @@ internal static class InitCommand
         try
         {
             var writer = new InitWriter(folder, console.Note);
-            var (plan, revoked, kept, missing) = writer.Run(request, now, invocation.Stop);
+            var (plan, revoked, kept, missing, shortLived) = writer.Run(request, now, invocation.Stop);
             var unready = "No key is locked out yet: the servers' folders are older than the list of revoked "
                 + "certificates. Upgrade Quoll on each server. Then run these commands, and --revoke again:\n  "
                 + string.Join("\n  ", missing);
@@ -56,6 +58,8 @@ internal static class InitCommand
             new InitSteps(folder, plan, RevokedReport.Of(revoked)).After(request).ForEach(console.Line);
             if (missing.Count > 0)
                 console.Note($"Warning: {unready}");
+            if (shortLived.Count > 0 && !(request.Days < ConnectedCertificates.ShortLived.Days))
+                console.Note(ShortLivedWarning(folder, plan, shortLived));
             if (request.Servers is { Length: < 3 })
                 console.Note("With fewer than three servers, the ensemble stops serving when one of them fails.");
             kept.ForEach(console.Error);
@@ -69,4 +73,11 @@ internal static class InitCommand
                 $"{e.Message}\n{folder.Root} may be incomplete. Correct the cause, and run the same command again.");
         }
     }
+
+    // All certificates of a folder expire together, so one that is issued shortly before then is short-lived.
+    private static string ShortLivedWarning(InitFolder folder, InitPlan plan, List<string> clients) =>
+        $"Warning: the new certificate of {string.Join(", ", clients)} expires with all others, at {plan.Expires:u}. "
+        + "The servers do not warn of a client's certificate that is issued for less than "
+        + $"{ConnectedCertificates.ShortLived.Days} days. Before you hand it out, run: "
+        + $"quoll init {ShellQuote.Quote(folder.Root)} --renew";
 }

@@ -19,6 +19,7 @@ internal sealed class InitSteps(InitFolder folder, InitPlan plan, RevokedReport 
             $"The certificates expire at {plan.Expires:u}. Before then, run: quoll init {Quote(folder.Root)} --renew",
         ];
         var create = request.Applications.Select(name => $"  quoll create /{name} \"\" x509:CN={name}:cdrwa");
+        lines.AddRange(HandOut(request));
         if (request.Renews)
             lines.AddRange(["", "Install the new certificates. No server needs a restart:", .. Install("--renew")]);
         if (request.Revoked.Length > 0)
@@ -42,9 +43,31 @@ internal sealed class InitSteps(InitFolder folder, InitPlan plan, RevokedReport 
             lines.AddRange(["", "Give each new application its subtree:", .. Connect(), .. create]);
         }
 
-        if (request.Renews || request.Applications.Length > 0)
+        if (request is { Renews: false, Applications.Length: > 0 })
             lines.AddRange(["", $"Finally, give each client its own folder from {folder.PathOf("clients")}."]);
         return lines;
+    }
+
+    // The clients come first, also in a renewal, which installs the list of any earlier revocation on the servers.
+    private List<string> HandOut(InitRequest request)
+    {
+        var owners = request.Revoked.Select(plan.ClientNamed).OfType<string>().ToList();
+        List<string> lines = [.. owners.Select(client => client == InitNames.Admin
+            ? $"Give the operators their new folder, {AdminFolder}."
+            : $"Give {client} its new folder, {folder.PathOf($"clients/{client}")}.")];
+        if (request.Renews)
+            lines.Add($"Give each client its own folder from {folder.PathOf("clients")}.");
+        if (lines.Count == 0)
+            return lines;
+
+        lines.Add("Restart only the instances that read their certificate once; see docs/program/other-clients.md.");
+        if (owners.Count > 0)
+        {
+            lines.Add("Do this first: in the next step, an instance with the old key loses its session and its locks.");
+            lines.Add("During an attack, stop the application instead, and begin with the servers.");
+        }
+
+        return ["", .. lines];
     }
 
     private List<string> AfterRevoking(InitRequest request)
@@ -55,15 +78,12 @@ internal sealed class InitSteps(InitFolder folder, InitPlan plan, RevokedReport 
             .. Install("--renew"),
         ];
         var check = $"After 12 seconds, doctor must report \"{revoked}\" for all servers:";
-        lines.AddRange(["", check, .. Connect(), "  quoll doctor", ""]);
-        lines.AddRange(request.Revoked.Select(name => plan.ClientNamed(name) switch
-        {
-            null => $"Warning: {name} gets no new certificate, because it is not in {InitPlan.FileName}. If you meant "
-                + $"another client, revoke that one: {string.Join(", ", plan.Applications.Prepend(InitNames.Admin))}.",
-            InitNames.Admin => $"Give the operators their new folder, {AdminFolder}. The old key had all permissions, "
-                + "so check the ACLs, for example with quoll export.",
-            var client => $"Give {client} its new folder, {folder.PathOf($"clients/{client}")}.",
-        }));
+        lines.AddRange(["", check, .. Connect(), "  quoll doctor", "Then try the old key, which must be refused."]);
+        if (request.Revoked.Any(name => plan.ClientNamed(name) == InitNames.Admin))
+            lines.Add("The old key of admin had all permissions, so check the ACLs, for example with quoll export.");
+        lines.AddRange(request.Revoked.Where(name => plan.ClientNamed(name) is null).Select(name =>
+            $"Warning: {name} gets no new certificate, because it is not in {InitPlan.FileName}. If you meant "
+            + $"another client, revoke that one: {string.Join(", ", plan.Applications.Prepend(InitNames.Admin))}."));
         return lines;
     }
 

@@ -9,6 +9,15 @@ internal static class InitTemplates
     public const int ConsolePort = 8080;
     public const string Refusal = "inheritAcls.refuseOpening=true";
 
+    /// <summary>The end of <c>client.cfg</c> if a server is named by its IP address.</summary>
+    public const string NoSasl = """
+
+        # With SASL, Apache's 3.9 shell looks up the name of a server's address, and then refuses the certificate.
+        # Remove this line to log in by SASL: the quoll commands obey it, too.
+        zookeeper.sasl.client=false
+
+        """;
+
     public static string ZooCfg(string[] hosts, bool refusesOpening, string? maxCnxnsLine) => $"""
         # An empty data directory means a lost disk, not a new server.
         dataDir=/var/lib/quoll

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography;
 using Quoll.Cli.Shell;
 using Quoll.Server.Tls;
@@ -8,7 +9,9 @@ namespace Quoll.Cli.Init;
 /// <param name="Revoked">Its list of revoked certificates.</param>
 /// <param name="Kept">A message for each certificate file that had to be left alone.</param>
 /// <param name="MissingSteps">Commands without which the servers would not reject the revoked certificates.</param>
-internal sealed record InitResult(InitPlan Plan, RevokedList Revoked, List<string> Kept, List<string> MissingSteps);
+/// <param name="ShortLived">The clients whose new certificates are too short for the servers' warnings.</param>
+internal sealed record InitResult(
+    InitPlan Plan, RevokedList Revoked, List<string> Kept, List<string> MissingSteps, List<string> ShortLived);
 
 /// <summary>
 /// Brings the folder up to its plan. It replaces no file but the plan and its own certificates, and extends the lists
@@ -48,14 +51,16 @@ internal sealed class InitWriter(InitFolder folder, Action<string> note)
         }
 
         folder.CreateFolder("clients");
-        foreach (var name in plan.Applications.Prepend(InitNames.Admin))
+        string[] clients = [InitNames.Admin, .. plan.Applications];
+        foreach (var name in clients)
         {
             stop.ThrowIfCancellationRequested();
-            WriteClient(name, certificates);
+            WriteClient(name, plan.Servers, certificates);
         }
 
         List<string> missing = revoked.Names.Count > 0 ? [.. lists.MissingSteps()] : [];
-        return new InitResult(plan, revoked, certificates.Kept, missing);
+        var shortLived = clients.Where(name => certificates.ShortLived.Contains(CertificateOwner.Client(name).Subject));
+        return new InitResult(plan, revoked, certificates.Kept, missing, [.. shortLived]);
     }
 
     private void CheckIds(string[] hosts)
@@ -76,7 +81,7 @@ internal sealed class InitWriter(InitFolder folder, Action<string> note)
     private void WriteServer(int id, string[] hosts, string secret, CertificateFiles certificates)
     {
         var home = $"servers/{InitNames.FolderOf(hosts[id - 1])}";
-        CreateHome(home, "server.pem");
+        CreateHome(home, "server.pem", hosts);
         var refusesOpening = folder.Has($"{home}/zoo.cfg") || AllRefuseOpening(hosts);
         Add($"{home}/zoo.cfg", InitTemplates.ZooCfg(hosts, refusesOpening, MaxCnxnsLine(hosts)));
         Add($"{home}/myid", $"{id}\n");
@@ -98,10 +103,10 @@ internal sealed class InitWriter(InitFolder folder, Action<string> note)
     private IEnumerable<string> ConfigsOf(string[] hosts) =>
         hosts.Select(host => $"servers/{InitNames.FolderOf(host)}/zoo.cfg").Where(folder.Has).Select(folder.Read);
 
-    private void WriteClient(string name, CertificateFiles certificates)
+    private void WriteClient(string name, string[] hosts, CertificateFiles certificates)
     {
         var (home, owner) = ($"clients/{name}", CertificateOwner.Client(name));
-        CreateHome(home, "client.pem");
+        CreateHome(home, "client.pem", hosts);
         if (!certificates.UpdatePem($"{home}/client.pem", owner))
             return;
         folder.Add($"{home}/password", RandomNumberGenerator.GetHexString(32) + "\n");
@@ -109,17 +114,24 @@ internal sealed class InitWriter(InitFolder folder, Action<string> note)
         certificates.UpdatePkcs12($"{home}/client.p12", $"{home}/client.pem", owner, password);
     }
 
-    private void CreateHome(string home, string keyStore)
+    private void CreateHome(string home, string keyStore, string[] hosts)
     {
         folder.CreateFolder(home);
         Add($"{home}/{EnsembleAuthority.CertificateFile}", folder.Read(EnsembleAuthority.CertificateFile));
-        Add($"{home}/client.cfg", InitTemplates.ClientCfg(keyStore));
+
+        // An existing file may lack the line for SASL, because it is older, or because its user logs in by SASL.
+        var (file, text) = ($"{home}/client.cfg", InitTemplates.ClientCfg(keyStore));
+        if (!HasText(file, text))
+            Add(file, hosts.Any(host => IPAddress.TryParse(host, out _)) ? text + InitTemplates.NoSasl : text);
     }
 
     private void Add(string name, string text)
     {
         folder.Add(name, text);
-        if (folder.Read(name).ReplaceLineEndings() != text.ReplaceLineEndings())
+        if (!HasText(name, text))
             note($"Kept the existing {folder.PathOf(name)} unchanged, although it differs from what init would write.");
     }
+
+    private bool HasText(string name, string text) =>
+        folder.Has(name) && folder.Read(name).ReplaceLineEndings() == text.ReplaceLineEndings();
 }

@@ -10,7 +10,7 @@ namespace Quoll.Server.Tls;
 internal sealed class ConnectedCertificates(RevokedList revoked)
 {
     /// <summary>A certificate that is issued for less than this would always be about to expire.</summary>
-    private static readonly TimeSpan ShortLived = TimeSpan.FromDays(30);
+    public static readonly TimeSpan ShortLived = TimeSpan.FromDays(30);
 
     private readonly Lock _gate = new();
     private readonly HashSet<Entry> _open = [];

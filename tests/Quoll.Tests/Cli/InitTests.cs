@@ -310,6 +310,88 @@ public sealed class InitTests : IDisposable
         Assert.Equal([true, true, false, false, false], all.Select(IsRevoked));
     }
 
+    [Theory]
+    [InlineData("--revoke APP", "clients/app", true)]
+    [InlineData("--revoke admin", "clients/admin", true)]
+    [InlineData("--revoke app --renew", "clients/app", true)]
+    [InlineData("--renew", "clients", false)]
+    public void The_clients_get_their_folders_before_the_servers_get_the_list(string line, string home, bool revokes)
+    {
+        Run(0, First);
+
+        var printed = Run(0, line.Split(' '));
+
+        var beforeServers = printed[..printed.IndexOf("install.sh", StringComparison.Ordinal)];
+        Assert.Contains($" {At(home)}.", beforeServers, StringComparison.Ordinal);
+        Assert.Equal(revokes, beforeServers.Contains("During an attack", StringComparison.Ordinal));
+        Assert.Equal(revokes, printed.Contains("try the old key", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_key_from_a_clock_that_was_ahead_is_locked_out_by_a_line_with_the_present_time()
+    {
+        Run(0, First);
+        _now = _now.AddHours(9);
+        Run(0, "--renew");
+        var stolen = Pem("clients/app/client.pem");
+        _now = _now.AddHours(-9);
+        Run(0, "--renew");
+        Run(0, "--revoke", "app");
+        Assert.False(IsRevoked(stolen));
+
+        File.AppendAllText(At("revoked-certificates"), $"{_now.UtcDateTime:s}Z CN=app\n");
+        _now = _now.AddSeconds(5);
+        Run(0, "--revoke", "app");
+
+        Assert.Equal((true, false), (IsRevoked(stolen), IsRevoked(Pem("clients/app/client.pem"))));
+    }
+
+    [Theory]
+    [InlineData(340, "--clients late", "late")]
+    [InlineData(340, "--revoke app", "app")]
+    [InlineData(340, "--servers zk1,zk2,zk3 --days 365 --clients late", "late")]
+    [InlineData(335, "--clients late", null)]
+    [InlineData(340, "--clients late --renew", null)]
+    [InlineData(340, "--renew --days 7", null)]
+    [InlineData(340, "--clients app", null)]
+    public void A_certificate_that_happens_to_be_short_lived_gets_a_warning(int daysLater, string line, string? client)
+    {
+        Run(0, First);
+        _now = _now.AddDays(daysLater);
+
+        var warning = Run(0, line.Split(' ')).Split('\n').SingleOrDefault(each => each.Contains("Warning"));
+
+        if (client is null)
+            Assert.Null(warning);
+        else
+            Assert.Matches($"certificate of {client} expires .* run: quoll init .* --renew", warning);
+    }
+
+    [Theory]
+    [InlineData("zk1,zk2,zk3", false)]
+    [InlineData("zk1,192.0.2.2,zk3", true)]
+    [InlineData("2001:db8::1", true)]
+    public void SASL_is_off_only_if_a_server_is_named_by_its_address(string servers, bool isOff)
+    {
+        Run(0, "--servers", servers, "--clients", "app");
+
+        Assert.All(Files("client.cfg"), file =>
+            Assert.Equal(isOff, File.ReadLines(file).Contains("zookeeper.sasl.client=false")));
+        Assert.NotNull(ClientConfiguration.Read(At("clients/app/client.cfg")).Tls);
+        Assert.DoesNotContain("Kept", Run(0, "--renew"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_client_configuration_that_leaves_SASL_on_stays_without_a_note()
+    {
+        Run(0, "--servers", "192.0.2.1", "--clients", "app");
+        File.WriteAllText(At("clients/app/client.cfg"), InitTemplates.ClientCfg("client.pem"));
+        var before = Contents();
+
+        Assert.DoesNotContain("Kept", Run(0, "--renew"), StringComparison.Ordinal);
+        Assert.DoesNotContain("client.cfg", ChangedSince(before));
+    }
+
     [Fact]
     public void A_removed_application_is_locked_out_and_gets_no_certificate()
     {

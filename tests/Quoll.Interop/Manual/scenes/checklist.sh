@@ -76,6 +76,7 @@ lock_out_billing() {
   touch locked-out
   wait $writer
   quoll doctor | shows 'reject the same revoked certificates'
+  fails run old-billing/client.cfg
   sh older-zk1/install.sh --renew | shows 'no new revoked key'
   systemctl restart quoll
   serve_securely
