@@ -18,8 +18,8 @@ Usage:
   ./test.sh systems   the program for Windows, arm64 and old processors, in emulators; needs Debian 12 on x64
   ./test.sh apache39  mixed ensembles, data directories and replies beside Apache 3.9.4; also needs micromamba
   ./test.sh applications
-                      Hadoop's elector, Flink and Spark through failovers, on three servers from "quoll init"; needs
-                      root rights and micromamba
+                      Hadoop's elector, Flink and Spark through failovers, and Patroni and stunnel through a renewal
+                      and a revocation, on three servers from "quoll init"; needs root rights and micromamba
   ./test.sh faults [--minutes N] [--seed N]
                       random faults on real servers, for 10 minutes each among Quoll's, among embedded ones, beside the
                       last release, beside Apache 3.9.4, and under scheduled jobs; needs root rights and micromamba

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""Runs real applications through failovers on the checklist's ensemble. Run it as root under `unshare --net`."""
+"""Runs real applications on the checklist's ensemble. Run it as root under `unshare --net`."""
 
 import argparse
 import shutil
@@ -10,7 +10,9 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from applications import MASTER_HOSTS, Application, Flink, Hadoop, Spark
-from ensemble import Ensemble, run, say, wait_until
+from ensemble import HOSTS, NAMES, Ensemble, resolve_names, run, say, wait_until
+from keys import renew_and_revoke
+from owners import Patroni, Tunnel
 
 
 def await_both(application: Application) -> str:
@@ -81,34 +83,41 @@ def refuse_default_acl(hadoop: Hadoop) -> None:
     hadoop.ensemble.check_closed()
 
 
-PARTS = {
+JAVA_PARTS = {
     "hadoop": (Hadoop, fail_over),
     "hadoop-default-acl": (Hadoop, refuse_default_acl),
     "flink": (Flink, fail_over),
     "spark": (Spark, fail_over),
 }
+KEY_PARTS = {"patroni": Patroni, "stunnel": Tunnel}
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", type=Path, help="the program quoll")
-    parser.add_argument("packages", type=Path, help="a folder with pyflink/lib and pyspark/jars")
-    parser.add_argument("part", choices=PARTS)
+    parser.add_argument("part", choices=[*JAVA_PARTS, *KEY_PARTS])
+    parser.add_argument("--jars", type=Path, help="a folder with pyflink/lib and pyspark/jars, for the parts in Java")
     parser.add_argument("--logs", type=Path, help="a folder in which to keep the logs, in a subfolder for the part")
     arguments = parser.parse_args()
-    program, packages = arguments.program.resolve(strict=True), arguments.packages.resolve(strict=True)
+    program = arguments.program.resolve(strict=True)
+    if arguments.part in JAVA_PARTS and not (arguments.jars and arguments.jars.is_dir()):
+        parser.error(f"{arguments.part} needs a folder in --jars")
     if run("ip", "-oneline", "address"):
         parser.error("this test uses fixed ports, so run it under `unshare --net`")
     run("ip", "link", "set", "lo", "up")
     signal.signal(signal.SIGTERM, lambda number, _: sys.exit(128 + number))
-    kind, exercise = PARTS[arguments.part]
     with ExitStack() as cleanup:
         folder = Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="quoll-applications-")))
         logs = (arguments.logs or folder) / arguments.part
         shutil.rmtree(logs, ignore_errors=True)
         logs.mkdir(parents=True)
         try:
-            exercise(kind(Ensemble(cleanup, program, folder, logs), packages))
+            if arguments.part in JAVA_PARTS:
+                kind, exercise = JAVA_PARTS[arguments.part]
+                exercise(kind(Ensemble(cleanup, program, folder, logs, HOSTS), arguments.jars.resolve()))
+            else:
+                resolve_names(folder)
+                renew_and_revoke(KEY_PARTS[arguments.part](Ensemble(cleanup, program, folder, logs, NAMES)))
         except Exception:
             for log in sorted(logs.iterdir()):
                 print(f"The end of {log}:\n{log.read_text(errors='replace')[-3000:]}", flush=True)

@@ -1,12 +1,17 @@
 # shellcheck shell=bash
-# The tier applications: Hadoop's elector, Flink and Spark, through failovers on three servers from "quoll init". The
-# nightly tier includes it. QUOLL can name the native program, which is otherwise built.
+# The tier applications, on three servers from "quoll init": Hadoop's elector, Flink and Spark through failovers, and
+# Patroni and a client behind stunnel through a renewal and a revocation. The nightly tier includes it. QUOLL can name
+# the native program, which is otherwise built.
 : "${logs:?}"
 . tests/tiers/packages.sh
 
 application_jars=$PWD/artifacts/applications/jars
 application_program=${QUOLL:-$logs/native/quoll}
-application_packages=("${compilers[@]}" default-jdk-headless iproute2 python3)
+application_packages=(
+  "${compilers[@]}" default-jdk-headless iproute2 python3
+  # Patroni, PostgreSQL and stunnel have services, which stay stopped and disabled. zookeeper-bin has the C shell.
+  patroni postgresql python3-kazoo stunnel4 zookeeper-bin
+)
 
 # Apache Spark comes with the jars of Hadoop's client. docs/program/other-clients.md names these versions.
 fetch_applications() {
@@ -21,7 +26,8 @@ fetch_applications() {
 }
 
 build_application_program() {
-  [ -n "${QUOLL:-}" ] || publish_native . "$logs/native"
+  [ -n "${QUOLL:-}" ] || publish_native . "$logs/native" || return
+  "$application_program" --version
 }
 
 why_no_applications() {
@@ -29,30 +35,39 @@ why_no_applications() {
   missing=$(missing_of "${application_packages[@]}" | xargs)
   if [ -n "$missing" ]; then
     echo "this machine lacks $missing"
-  elif [ ! -d "$application_jars" ] && ! command -v micromamba > /dev/null; then
-    echo "this machine lacks micromamba"
-  elif ! unshare --net true 2> /dev/null; then
-    echo "they need the right to create network namespaces"
+  elif ! unshare --net --mount true 2> /dev/null; then
+    echo "they need the right to create network and mount namespaces"
   fi
 }
 
+# Usage: run_applications PART...
+run_applications() {
+  local part
+  for part; do
+    run_part "applications-$part" unshare --net tests/applications/run.py \
+      "$application_program" "$part" --jars "$application_jars" --logs artifacts/applications/logs
+  done
+}
+
 run_applications_tier() {
-  local obstacle part
+  local obstacle
   [ -n "$(why_no_installation)" ] || install "${application_packages[@]}"
   obstacle=$(why_no_applications)
   if [ -n "$obstacle" ]; then
-    leave_out "the tests of Hadoop, Flink and Spark" "  because $obstacle"
+    leave_out "the tests of real applications" "  because $obstacle"
+    return
+  fi
+
+  # If the program or the jars are missing afterwards, their part has recorded its failure.
+  run_part applications-program build_application_program
+  [ -x "$application_program" ] || return 0
+  run_applications patroni stunnel
+  if [ ! -d "$application_jars" ] && ! command -v micromamba > /dev/null; then
+    leave_out "the tests of Hadoop, Flink and Spark" "  because this machine lacks micromamba"
     return
   fi
   run_part applications-jars fetch_applications
-  run_part applications-program build_application_program
-
-  # Otherwise, one of those two parts has recorded its failure.
-  [[ -d $application_jars && -x $application_program ]] || return 0
-  for part in hadoop hadoop-default-acl flink spark; do
-    run_part "applications-$part" unshare --net tests/applications/run.py \
-      "$application_program" "$application_jars" "$part" --logs artifacts/applications/logs
-  done
+  [ ! -d "$application_jars" ] || run_applications hadoop hadoop-default-acl flink spark
 }
 
 run_applications_tier
