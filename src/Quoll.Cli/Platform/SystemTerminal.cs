@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
 
 namespace Quoll.Cli.Platform;
 
@@ -20,6 +21,16 @@ internal static partial class SystemTerminal
         var output = new ProcessCalls.PollEntry(1, Writable, 0);
         return !OperatingSystem.IsWindows() && ProcessCalls.Poll(ref output, 1, 0) > 0
             && (output.Happened & Broken) != 0;
+    }
+
+    /// <summary>False for a pipe or a terminal, and on Windows.</summary>
+    public static bool IsOutputAFile()
+    {
+        if (OperatingSystem.IsWindows())
+            return false;
+        using var handle = new SafeFileHandle(1, ownsHandle: false);
+        using var stream = new FileStream(handle, FileAccess.Write, bufferSize: 0);
+        return stream.CanSeek;
     }
 
     /// <summary>The classic console of Windows prints escape codes as text, unless a program enables them.</summary>

@@ -1,4 +1,3 @@
-using Microsoft.Win32.SafeHandles;
 using Quoll.Cli.Platform;
 using Quoll.Tools.Subtrees;
 
@@ -60,7 +59,7 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
         EscapesErrors = !Console.IsErrorRedirected,
         ErrorPrefix = JournalFormatter.ErrorPrefix,
         ProgressDisplay = Console.IsErrorRedirected ? ProgressDisplay.Never
-            : Console.IsOutputRedirected && !IsOutputAFile() ? ProgressDisplay.UntilFirstResult
+            : Console.IsOutputRedirected && !SystemTerminal.IsOutputAFile() ? ProgressDisplay.UntilFirstResult
             : ProgressDisplay.Always,
         HasLostItsReader = SystemTerminal.HasLostItsReader,
     };
@@ -167,15 +166,6 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
     // The controls of the writing direction can make a name look like another one: a, U+202E, gnp.exe as aexe.png.
     public static bool IsCommand(char letter) => (char.IsControl(letter) && letter is not ('\n' or '\t'))
         || letter is (>= '\u202a' and <= '\u202e') or (>= '\u2066' and <= '\u2069');
-
-    private static bool IsOutputAFile()
-    {
-        if (OperatingSystem.IsWindows())
-            return false;
-        using var handle = new SafeFileHandle(1, ownsHandle: false);
-        using var stream = new FileStream(handle, FileAccess.Write, bufferSize: 0);
-        return stream.CanSeek;
-    }
 
     private void RemoveProgressFor(TextWriter writer)
     {
