@@ -139,8 +139,8 @@ public sealed class Introspection
     internal bool MayUse(AclList acl, Permissions wanted, ProvedIdentity[] identities) =>
         new AccessControl(_replica.Database.Options).Allows(acl, wanted, identities);
 
-    /// <summary>True for the superuser, and for a user to whom the root's ACL grants everything by name.</summary>
-    internal bool OwnsRoot(ProvedIdentity[] identities) => IsNamed(Tree.Acls[Tree[DataTree.Root].Acl], Permissions.All, identities);
+    /// <inheritdoc cref="AccessControl.OwnsRoot"/>
+    internal bool OwnsRoot(ProvedIdentity[] identities) => Access.OwnsRoot(Tree, identities);
 
     /// <summary>True if the root's ACL grants everything to the address of these identities.</summary>
     internal bool AddressOwnsRoot(ProvedIdentity[] identities) => Tree.Acls[Tree[DataTree.Root].Acl].Entries.Any(entry =>
@@ -159,7 +159,7 @@ public sealed class Introspection
         var entries = 0;
         foreach (var (key, acl) in Tree.Acls.All(next))
         {
-            if (IsNamed(acl, Permissions.None, identities))
+            if (Access.IsNamed(acl, Permissions.None, identities))
                 return true;
             (next, entries) = ((int)key + 1, entries + acl.Entries.Length);
             if (entries >= EntriesInSlice)
@@ -177,15 +177,6 @@ public sealed class Introspection
         var password = new byte[SessionPassword.Length];
         new SessionPasswords(_replica.Database.Options.SessionSecret).Write(session, password);
         return password;
-    }
-
-    // True for the superuser, and for a user to whom a list grants at least this by name.
-    private bool IsNamed(AclList acl, Permissions granted, ProvedIdentity[] identities)
-    {
-        var byName = new AclList([.. acl.Entries.Where(
-            entry => (entry.Permissions & granted) == granted && entry is { Scheme: not ("world" or "ip") })]);
-        return identities.Any(identity => identity.Scheme == AccessControl.Super)
-            || (byName.Entries.Length > 0 && new AccessControl(_replica.Database.Options).Allows(byName, Permissions.All, identities));
     }
 
     internal ProtocolStats Protocol => _peer.Outbox.Peers.Stats;

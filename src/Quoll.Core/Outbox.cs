@@ -288,6 +288,9 @@ public enum NoticeKind
 
     /// <summary>The server goes on without those writes. The text says why.</summary>
     WritesLost,
+
+    /// <summary>The leader ends the session with this id, because the operator in the text has asked for it.</summary>
+    SessionEndRequested,
 }
 
 /// <summary>A state change for the host to log.</summary>

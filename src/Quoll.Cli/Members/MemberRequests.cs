@@ -39,8 +39,7 @@ internal sealed class MemberRequests(Invocation invocation)
         await using var client = await ConnectAsync(server);
         try
         {
-            if (client.Options.Credentials is [] && await TrialSuperuser.FindAsync(invocation, client) is { } login)
-                await client.AddAuthAsync(login, invocation.Stop);
+            await LogInAsync(client);
             var (count, refusal) = await client.MaintainAsync(action, argument, invocation.Stop);
             Closed += refusal is null ? count : throw Failure(refusal);
         }
@@ -68,7 +67,17 @@ internal sealed class MemberRequests(Invocation invocation)
         return (await client.GetSessionAsync(invocation.Stop)).Id >>> 56;
     }
 
-    private async Task<ZooKeeperClient> ConnectAsync(AskedServer server)
+    /// <summary>Adds the logins of <c>addauth</c>, and without <c>--auth</c> a trial ensemble's superuser.</summary>
+    public async Task LogInAsync(ZooKeeperClient client)
+    {
+        foreach (var login in invocation.Shell.Logins)
+            await client.AddAuthAsync(login, invocation.Stop);
+        if (client.Options.Credentials is [] && await TrialSuperuser.FindAsync(invocation, client) is { } superuser)
+            await client.AddAuthAsync(superuser, invocation.Stop);
+    }
+
+    /// <summary>Opens a session at this server alone.</summary>
+    public async Task<ZooKeeperClient> ConnectAsync(AskedServer server)
     {
         var options = invocation.Shell.Settings.Client(invocation.Parsed) with { ConnectionString = server.Server };
         return await ZooKeeperClient.ConnectAsync(options, invocation.Stop);

@@ -1,9 +1,11 @@
 using System.CommandLine;
+using System.Globalization;
+using Quoll.Cli.Members;
 using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Shell;
 
-/// <summary><c>sessions</c>: lists the clients of the servers.</summary>
+/// <summary><c>sessions</c>: lists the clients of the servers, or ends a session.</summary>
 internal static class SessionsCommand
 {
     private static readonly string[] Heads =
@@ -15,33 +17,48 @@ internal static class SessionsCommand
     public static Command Create(ShellContext shell)
     {
         var all = ViewLine.All();
-        var help = "List the clients of the servers.\nquoll sessions --server zk1:2181";
-        return shell.Define("sessions", help, async invocation =>
-        {
-            await using var survey = new ShellSurvey(invocation);
-            var state = await survey.RunAsync(StatusCommands.Servers(invocation));
-            var showsAll = invocation.Get(all) || invocation is { Console.IsTerminal: true, Format: OutputFormat.Text };
-            var servers = state.Servers.Where(server => showsAll || server.IsNamed).ToList();
-            var (clients, notes, hasList) = (new List<ShellConnection>(), new List<string>(), false);
-            foreach (var server in servers)
-            {
-                var (found, _, refusal) = await AskAsync(server, survey, invocation);
-                if (refusal is not null && !showsAll)
-                    throw new ShellException(string.Join('\n', survey.Failures.Values.Prepend(refusal)));
-                hasList |= refusal is null && server.Asked.Serves;
-                clients.AddRange(found);
-                if (refusal is not null || !server.Asked.Serves)
-                    notes.Add(refusal ?? $"{server.Answer.Name} has no quorum, and serves no clients.");
-            }
+        var end = ShellCommands.Value<string?>(
+            "--end", "End this session, which deletes its ephemeral znodes and releases its locks.", "id");
+        var help = "List the clients of the servers, or end a session.\n"
+            + "quoll sessions --server zk1:2181\nquoll sessions --end 0x1000a2b3c4d0001";
+        return shell.Define("sessions", help, RunAsync, all, end);
 
-            if (!hasList)
-                throw new ShellException(string.Join('\n', notes.Concat(survey.Failures.Values)));
-            if (servers.Count < state.Servers.Count && invocation.Format == OutputFormat.Text)
-                notes.Add($"The list covers {servers.Count} of {state.Servers.Count} servers. For more, add --all.");
-            invocation.Show(
-                () => Table(clients, invocation.Console), () => JsonAnswer.Array(clients, StatusCommands.ToJson));
-            notes.ForEach(invocation.Console.Note);
-        }, all);
+        Task RunAsync(Invocation invocation) => invocation.Get(end) is { } session
+            ? new SessionEnding(invocation, ToId(session)).RunAsync()
+            : ListAsync(invocation, invocation.Get(all));
+    }
+
+    // Without its prefix, a decimal id could name another session.
+    private static long ToId(string text) => text is ['0', 'x', .. var digits]
+        && long.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var id)
+            ? id
+            : throw new UsageException($"--end {text}: expected a session such as 0x1000a2b3c4d0001.");
+
+    private static async Task ListAsync(Invocation invocation, bool wantsAll)
+    {
+        await using var survey = new ShellSurvey(invocation);
+        var state = await survey.RunAsync(StatusCommands.Servers(invocation));
+        var showsAll = wantsAll || invocation is { Console.IsTerminal: true, Format: OutputFormat.Text };
+        var servers = state.Servers.Where(server => showsAll || server.IsNamed).ToList();
+        var (clients, notes, hasList) = (new List<ShellConnection>(), new List<string>(), false);
+        foreach (var server in servers)
+        {
+            var (found, _, refusal) = await AskAsync(server, survey, invocation);
+            if (refusal is not null && !showsAll)
+                throw new ShellException(string.Join('\n', survey.Failures.Values.Prepend(refusal)));
+            hasList |= refusal is null && server.Asked.Serves;
+            clients.AddRange(found);
+            if (refusal is not null || !server.Asked.Serves)
+                notes.Add(refusal ?? $"{server.Answer.Name} has no quorum, and serves no clients.");
+        }
+
+        if (!hasList)
+            throw new ShellException(string.Join('\n', notes.Concat(survey.Failures.Values)));
+        if (servers.Count < state.Servers.Count && invocation.Format == OutputFormat.Text)
+            notes.Add($"The list covers {servers.Count} of {state.Servers.Count} servers. For more, add --all.");
+        invocation.Show(
+            () => Table(clients, invocation.Console), () => JsonAnswer.Array(clients, StatusCommands.ToJson));
+        notes.ForEach(invocation.Console.Note);
     }
 
     private static async Task<ServerClients> AskAsync(SurveyedServer server, ShellSurvey survey, Invocation invocation)

@@ -5,7 +5,8 @@ using Quoll.Protocol.Records;
 namespace Quoll.Client.Requests;
 
 /// <summary>
-/// A server's answer to an operator: the connections that it closes, and why it refuses; null if it does not.
+/// A server's answer to an operator: how many connections or sessions it closes, and why it refuses; null if it does
+/// not.
 /// </summary>
 internal sealed record Maintained(int Count, string? Refusal);
 

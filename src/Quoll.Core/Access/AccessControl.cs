@@ -45,6 +45,19 @@ internal sealed class AccessControl(PeerOptions options)
         return false;
     }
 
+    /// <summary>True for the superuser, and for a user to whom the root's ACL grants everything by name.</summary>
+    public bool OwnsRoot(DataTree tree, ProvedIdentity[] identities) =>
+        IsNamed(tree.Acls[tree[DataTree.Root].Acl], Permissions.All, identities);
+
+    /// <summary>True for the superuser, and for a user to whom a list grants at least this by name.</summary>
+    public bool IsNamed(AclList acl, Permissions granted, ProvedIdentity[] identities)
+    {
+        var byName = new AclList([.. acl.Entries.Where(
+            entry => (entry.Permissions & granted) == granted && entry is { Scheme: not ("world" or Ip) })]);
+        return identities.Any(identity => identity.Scheme == Super)
+            || (byName.Entries.Length > 0 && Allows(byName, Permissions.All, identities));
+    }
+
     /// <summary>
     /// The list to store: without duplicates, and with <c>auth</c> replaced by the caller's identities. Some nulls are marshalling errors
     /// and others invalid lists, depending on where Apache's server finds them.

@@ -15,11 +15,12 @@ namespace Quoll.Core.Connections;
 /// <param name="Ids">The source of session ids.</param>
 /// <param name="Outbox">Receives the replies.</param>
 /// <param name="HandOver">Begins to hand the leadership over to a server. Returns why it cannot, or null.</param>
+/// <param name="Leads">True while the server serves as the leader, or alone.</param>
 /// <param name="Limiter">The rate limit.</param>
 /// <param name="State">Whether the server serves.</param>
 internal sealed record ClientContext(
-    ClientRegistry Clients, SessionIds Ids, Outbox Outbox, Func<long, string?> HandOver, RateLimiter Limiter,
-    ServingState State);
+    ClientRegistry Clients, SessionIds Ids, Outbox Outbox, Func<long, string?> HandOver, Func<bool> Leads,
+    RateLimiter Limiter, ServingState State);
 
 /// <summary>
 /// Serves clients: their connections, sessions and requests. A term that inherits no connections begins with a new
@@ -57,7 +58,7 @@ internal sealed class ClientService : ISessionEvents
         _guard = new LeaseGuard(context, Hold);
         Dismissals = new Dismissals(this, database, context);
         Replaced = new ReplacedConnections(_outbox.Clients);
-        _maintenance = new Maintenance(database, access, Dismissals, context);
+        _maintenance = new Maintenance(database, access, Dismissals, Expiry, context);
     }
 
     public Database Database { get; }

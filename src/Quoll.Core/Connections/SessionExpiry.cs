@@ -119,11 +119,14 @@ internal sealed class SessionExpiry(ClientService service, Database database, Cl
     }
 
     /// <summary>Expires a session now; false if it does not exist or is already closing.</summary>
-    public bool TryExpire(long id)
+    /// <param name="id">The session.</param>
+    /// <param name="caller">The operator who asks for it, for the log; null to report an ordinary expiry.</param>
+    public bool TryExpire(long id, string? caller = null)
     {
         if (_sessions.Shared.Find(id) is not { Closing: false } session)
             return false;
-        context.Outbox.Notices.Add(new Notice(NoticeKind.SessionExpired, id, session.Timeout));
+        var kind = caller is null ? NoticeKind.SessionExpired : NoticeKind.SessionEndRequested;
+        context.Outbox.Notices.Add(new Notice(kind, id, session.Timeout, caller));
         service.Pipeline.SubmitCloseSession(null, session, 0);
         return true;
     }

@@ -36,7 +36,8 @@ internal sealed class Replica
         var ids = new SessionIds(options.ServerId, wallClock);
         Limiter = new RateLimiter(options, outbox.Notices);
         State = new ServingState(new PeerClock(now, wallClock));
-        _context = new ClientContext(new ClientRegistry(), ids, outbox, HandOver, Limiter, State);
+        _context = new ClientContext(
+            new ClientRegistry(), ids, outbox, HandOver, () => Leading is not null, Limiter, State);
         Service = new ClientService(recovered.Database, _context);
         History = recovered.History;
         NewestSnapshot = recovered.Snapshot;

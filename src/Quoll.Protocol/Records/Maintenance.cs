@@ -13,11 +13,16 @@ internal enum MaintenanceAction
 
     /// <summary>While this connection lasts, the word <c>view</c> has its rights if it shows the argument.</summary>
     SetPass = 3,
+
+    /// <summary>
+    /// The leader proposes the end of the session whose id is the argument. It answers before the commit.
+    /// </summary>
+    EndSession = 4,
 }
 
 [JuteRecord] internal readonly partial record struct MaintenanceRequest(int Action, long Argument);
 
-/// <summary>The number of connections that the server closes, and why it refuses; null if it does not.</summary>
+/// <summary>How many connections or sessions the server closes, and why it refuses; null if it does not.</summary>
 [JuteRecord] internal readonly partial struct MaintenanceResponse(int count, JuteBytes refusal);
 
 /// <summary>

@@ -21,6 +21,8 @@ internal static class NoticeLog
             NoticeKind.SessionClosed => new(21, Debug, $"session 0x{id:x} closed"),
             NoticeKind.SessionExpired => new(22, Information,
                 $"session 0x{id:x} expired: its client sent nothing for {value} ms"),
+            NoticeKind.SessionEndRequested => new(454, Information,
+                $"ending session 0x{id:x} at the request of {text}"),
             NoticeKind.SessionReattached => new(23, Debug,
                 $"session 0x{id:x} reconnected, timeout {value} ms, from {text}"),
             NoticeKind.QuotaExceeded when notice.LargestReply is { } largest => new(720, Warning,
