@@ -107,6 +107,7 @@ export function App() {
     addEventListener('keydown', press);
     return () => removeEventListener('keydown', press);
   }, []);
+  const isStale = stale !== null;
   return (
     <>
       <a
@@ -148,8 +149,8 @@ export function App() {
       <main id="main" tabIndex={-1} ref={main}>
         {page === 'overview' && <OverviewPage answer={overview} history={history.current} isSilent={isSilent} />}
         {page === 'znodes' && <ZnodesPage path={path} search={search} />}
-        {page === 'recipes' && <RecipesPage path={path} servers={servers} />}
-        {page === 'sessions' && <SessionsPage id={path.slice(1)} isStale={stale !== null} servers={servers} />}
+        {page === 'recipes' && <RecipesPage path={path} servers={servers} isReadOnly={isReadOnly} />}
+        {page === 'sessions' && <SessionsPage id={path.slice(1)} {...{ servers, isStale, isReadOnly }} />}
         {page === 'changes' && <ChangesPage key={path} below={path} since={since} isReadOnly={isReadOnly} />}
         {page === 'servers' && <ServersPage overview={data} />}
         {page === 'load' && <LoadPage servers={servers} />}

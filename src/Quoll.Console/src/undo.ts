@@ -20,9 +20,11 @@ export function undoCommand(settings: Settings, path: string, since: string) {
 
 export const undeleteCommand = (settings: Settings, path: string) => commandOf(settings, ['undelete', path, '--data']);
 
+export const TLS_HINT = 'With TLS, --server must name the host in the server’s certificate.';
+
 export const LOGIN_HINT =
   'If the server requires TLS or a login, add --client-configuration or --auth for a user who may write there. ' +
-  'With TLS, --server must name the host in the server’s certificate.';
+  TLS_HINT;
 
 /** The server itself deletes empty containers and expired TTL znodes. */
 export const isByServer = (change: Change) => change.session === '0x0';

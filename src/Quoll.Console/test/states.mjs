@@ -34,6 +34,18 @@ export async function checkStates({ mock, open, visit, check, screens }) {
     await page.waitForSelector('.command:has-text("quoll undelete /")');
   });
 
+  for (const [name, view, button, command] of [
+    ['end', '#/sessions/0x200a5b3c4e10e46', 'End this session…', /^quoll sessions --end 0x200a5b3c4e10e46 --server /],
+    ['take', '#/recipes/locks/report', 'Force release…', /^quoll delete \/locks\/report\/_c_\S+ --server /],
+  ]) {
+    await visit(`${name}-by-command`, view, screens, async page => {
+      await page.click(`text=${button}`);
+      const shown = await words(page, '.command');
+      check(`a read-only console shows the command for “${button}”`, command.test(shown), shown);
+      check('it does not ask for a restart', !(await words(page, 'dialog')).includes('restart'));
+    });
+  }
+
   enter('many');
   page = await open('#/sessions');
   check('a cut list of sessions says so', (await words(page)).includes('Showing 50 of 100,000'));

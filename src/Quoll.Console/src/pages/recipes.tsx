@@ -23,7 +23,7 @@ import { addressOf, parentOf } from '../route';
 import { useAnswer } from '../useAnswer';
 import { useChanges } from '../useChanges';
 import { count, exact, host, shortNames, time } from '../words';
-import { TakeAway } from '../write/takeAway';
+import { TakeAway, TakeAwayByCommand } from '../write/takeAway';
 import { whenWriting } from '../writing';
 
 const MANY = 50;
@@ -38,7 +38,7 @@ const EVIDENCE: Partial<Record<string, string>> = {
 const evidenceOf = (by: string) => EVIDENCE[by] ?? by.replace(/^names /, 'znode names ');
 
 /** Who holds it, who waits, who is there? */
-export function RecipesPage({ path, servers }: { path: string; servers: Server[] }) {
+export function RecipesPage({ path, servers, isReadOnly }: { path: string; servers: Server[]; isReadOnly: boolean }) {
   // No change tells that a client has become silent, or has moved.
   const answer = useAnswer<Recipes>('recipes', 5000),
     { data } = answer;
@@ -71,7 +71,13 @@ export function RecipesPage({ path, servers }: { path: string; servers: Server[]
       </section>
       <section class="one page" aria-label={chosen?.path ?? 'Recipe'}>
         {chosen ? (
-          <Detail key={chosen.path} recipe={chosen} again={answer.again} short={shortNames(servers.map(server => server.name))} />
+          <Detail
+            key={chosen.path}
+            recipe={chosen}
+            again={answer.again}
+            short={shortNames(servers.map(server => server.name))}
+            isReadOnly={isReadOnly}
+          />
         ) : (
           data && path && <Gone path={path} caveats={caveats} />
         )}
@@ -175,7 +181,14 @@ function Items({ recipes, chosen }: { recipes: Recipe[]; chosen: string | undefi
 
 type Short = (name: string) => string;
 
-function Detail({ recipe, again, short }: { recipe: Recipe; again: () => void; short: Short }) {
+interface DetailProps {
+  recipe: Recipe;
+  again: () => void;
+  short: Short;
+  isReadOnly: boolean;
+}
+
+function Detail({ recipe, again, short, isReadOnly }: DetailProps) {
   const now = serverNow(),
     { history, state, read } = useHistory(recipe),
     held = history?.holds.at(-1);
@@ -185,10 +198,11 @@ function Detail({ recipe, again, short }: { recipe: Recipe; again: () => void; s
   const { title, warning, text } = verdictOf(recipe, now, known),
     hidden = recipe.count - recipe.members.length;
   // The dialog is about the holder of the moment at which it was opened.
-  const [taken, take] = useState<Recipe | null>(null);
+  const [taken, take] = useState<Recipe | null>(null),
+    Dialog = isReadOnly ? TakeAwayByCommand : TakeAway;
   return (
     <>
-      {taken && <TakeAway recipe={taken} close={() => take(null)} taken={() => again()} />}
+      {taken && <Dialog recipe={taken} close={() => take(null)} taken={() => again()} />}
       <div>
         <p class="path">
           <a class="back link" href={addressOf('recipes')}>
@@ -202,7 +216,7 @@ function Detail({ recipe, again, short }: { recipe: Recipe; again: () => void; s
           {text}
         </p>
         {pathToTake(recipe) && (
-          <button class="button take" onClick={() => whenWriting(() => take(recipe))}>
+          <button class="button take" onClick={() => (isReadOnly ? take(recipe) : whenWriting(() => take(recipe)))}>
             Force release…
           </button>
         )}

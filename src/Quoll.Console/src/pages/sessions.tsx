@@ -6,7 +6,7 @@ import { addressOf } from '../route';
 import { Says } from '../says';
 import { useAnswer } from '../useAnswer';
 import { count, few, host, plural, shortNames, time } from '../words';
-import { EndSession } from '../write/endSession';
+import { EndSession, EndSessionByCommand } from '../write/endSession';
 import { whenWriting } from '../writing';
 
 const PAUSE = 250;
@@ -21,8 +21,15 @@ const COLUMNS: [title: string, sort: string, style?: string][] = [
   ['Last contact', 'silent'],
 ];
 
+interface Props {
+  id: string;
+  servers: Server[];
+  isStale: boolean;
+  isReadOnly: boolean;
+}
+
 /** Who is connected, what do they do, who is about to go? */
-export function SessionsPage({ id, servers, isStale }: { id: string; servers: Server[]; isStale: boolean }) {
+export function SessionsPage({ id, servers, isStale, isReadOnly }: Props) {
   const short = shortNames(servers.map(server => server.name));
   const [typed, type] = useState(''),
     [like, search] = useState(''),
@@ -100,7 +107,9 @@ export function SessionsPage({ id, servers, isStale }: { id: string; servers: Se
         )}
       </div>
       {id && data && (
-        <aside aria-label="Chosen session">{chosen ? <Chosen session={chosen} again={answer.again} /> : <Missing id={id} />}</aside>
+        <aside aria-label="Chosen session">
+          {chosen ? <Chosen session={chosen} again={answer.again} isReadOnly={isReadOnly} /> : <Missing id={id} />}
+        </aside>
       )}
     </div>
   );
@@ -178,11 +187,12 @@ function Row({ session, servers, top, isChosen }: RowProps) {
   );
 }
 
-function Chosen({ session, again }: { session: Session; again: () => void }) {
-  const [ending, end] = useState<Session | null>(null);
+function Chosen({ session, again, isReadOnly }: { session: Session; again: () => void; isReadOnly: boolean }) {
+  const [ending, end] = useState<Session | null>(null),
+    Dialog = isReadOnly ? EndSessionByCommand : EndSession;
   return (
     <>
-      {ending && <EndSession session={ending} close={() => end(null)} ended={() => again()} />}
+      {ending && <Dialog session={ending} close={() => end(null)} ended={() => again()} />}
       <div>
         <h2>{session.client}</h2>
         <code class="third">{session.id}</code>
@@ -211,7 +221,7 @@ function Chosen({ session, again }: { session: Session; again: () => void }) {
         </section>
       )}
       <div class="tools">
-        <button class="button" onClick={() => whenWriting(() => end(session))}>
+        <button class="button" onClick={() => (isReadOnly ? end(session) : whenWriting(() => end(session)))}>
           End this session…
         </button>
         <a class="link" href={addressOf('sessions')}>
