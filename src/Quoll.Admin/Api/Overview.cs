@@ -79,7 +79,7 @@ internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
         var config = subject.Configuration();
         var (measurement, conflict, ofTree, waited, broken) = await subject.Loop.AskAsync(peer => (
             subject.Metrics.Copy(peer.Introspection), ConflictText.Of(peer.Introspection, config),
-            JudgeTree(peer.Introspection, identities), MetricTable.WaitsOf(peer.Introspection),
+            TreeFindings.Of(peer.Introspection, identities), MetricTable.WaitsOf(peer.Introspection),
             BrokenLinksOf(peer.Introspection)));
         var numbers = _recent.Of("", NumbersOf(measurement, files), PeerLoop.WallClock);
         var (status, ensemble) = (measurement.Status, config.Quorum.Ensemble);
@@ -108,20 +108,6 @@ internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
         let name = reading.Metric.Name
         where reading.Metric.Kind != MetricKind.Text && !name.EndsWith("_per_namespace", StringComparison.Ordinal)
         select ($"zk_{name}", (double)reading.Number));
-
-    private static Finding[] JudgeTree(Introspection about, ProvedIdentity[]? identities)
-    {
-        const int MaxNamed = 5;
-        var (counters, guard) = (about.Tree.Counters, identities is null ? null : new NameGuard(about, identities));
-        var more = counters.Count > MaxNamed ? $" In all, {counters.Count} znode counters are close to overflow." : "";
-        return
-        [
-            .. counters.Worst(MaxNamed).Select(counter => Finding.Warn(
-                $"{guard?.Cut(counter.Path) ?? "A znode (path hidden from you)"} has {counter.Left} "
-                + $"{counter.Name} left. When they run out, {counter.Consequence}.",
-                $"Stop the clients that use the znode, then delete it and create it again.{more}")),
-        ];
-    }
 
     private static FindingAnswer ToAnswer((string Server, Finding Finding) found) =>
         new(found.Finding.Weight, found.Server, found.Finding.What, found.Finding.Advice);

@@ -31,6 +31,7 @@ internal static class ServerChecks
             .. OfHeadline(state).Select(each => Weigh(each, others.Count > 0 && each.What == Headline.Unconfirmed)),
             .. state.Findings.Select(each => Weigh(each.Finding, others.Contains(each.Server))),
             .. state.Servers.Select(WhyUnchecked).OfType<Finding>(),
+            .. await LeakChecks.RunAsync(survey.Questions, state.Servers, invocation.Stop),
             .. AgreementChecks.OfSecrets(state.Servers),
             .. AgreementChecks.OfRevokedLists(state.Servers),
             .. AgreementChecks.OfVotes(state.Servers, configured),

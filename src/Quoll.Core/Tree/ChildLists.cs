@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 
 namespace Quoll.Core.Tree;
 
@@ -10,12 +11,22 @@ namespace Quoll.Core.Tree;
 /// <param name="checks">See <see cref="PeerOptions.ChecksKeptLists"/>.</param>
 internal sealed class ChildLists(DataTree tree, bool checks)
 {
+    /// <summary>The longest reply that Java's client reads by default (<c>jute.maxbuffer</c>).</summary>
+    public const int MaxJavaReply = 0xfffff;
+
+    /// <summary>The reply to <c>getChildren2</c> also has a header, the number of the names, and a stat.</summary>
+    private const int MaxJavaNames = MaxJavaReply - 16 - sizeof(int) - ClientLane.StatLength;
+
     /// <summary>Beyond this, the server forgets all lists, and keeps those again that clients still ask for.</summary>
     private const long MaxKeptBytes = 64 * 1024 * 1024;
 
     private readonly Dictionary<int, SharedBytes> _kept = [];
+    private readonly HashSet<int> _oversized = [];
     private readonly int _longList = checks ? 2 * sizeof(int) : 2048;
     private long _keptBytes;
+
+    /// <summary>The znodes whose lists do not fit into <see cref="MaxJavaReply"/>.</summary>
+    public IReadOnlyCollection<int> Oversized => _oversized;
 
     /// <summary>The length of the encoded list.</summary>
     public long SizeOf(int node) => sizeof(int) + (tree[node].Branch == 0 ? 0 : tree.BranchOf(node).ListBytes);
@@ -63,11 +74,24 @@ internal sealed class ChildLists(DataTree tree, bool checks)
         Invariant.Holds(into.IsEmpty);
     }
 
-    public void OnChildAdded(int parent, ref Branch branch, int nameLength) =>
+    public void OnChildAdded(int parent, ref Branch branch, int nameLength)
+    {
         Change(parent, ref branch, sizeof(int) + nameLength);
+        if (IsOversizedBy(branch, nameLength))
+            _oversized.Add(parent);
+    }
 
-    public void OnChildRemoved(int parent, ref Branch branch, int nameLength) =>
+    public void OnChildRemoved(int parent, ref Branch branch, int nameLength)
+    {
+        if (IsOversizedBy(branch, nameLength))
+            _oversized.Remove(parent);
         Change(parent, ref branch, -sizeof(int) - nameLength);
+    }
+
+    // True if the list is too long, and would fit without a name of this length. Other changes need no lookup.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static bool IsOversizedBy(in Branch branch, int nameLength) =>
+        branch.ListBytes > MaxJavaNames && branch.ListBytes - sizeof(int) - nameLength <= MaxJavaNames;
 
     private void Change(int parent, ref Branch branch, int bytes)
     {

@@ -196,6 +196,9 @@ internal static class MetricTable
             "Increments left before any znode's version or sequence number overflows, capped at "
             + $"{ZnodeCounters.Margin}.",
             s => s.About.Tree.Counters.FewestLeft),
+        TurnRow.Gauge(
+            "oversized_child_lists", "", "Znodes whose list of children is too long for Java's client by default.",
+            s => s.About.Tree.Lists.Oversized.Count),
 
         // The disk
         TurnRow.Summary("fsynctime", "ms", "Duration of each fsync of the transaction log.", s => s.Counters.SyncTimes),

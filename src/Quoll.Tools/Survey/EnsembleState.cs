@@ -28,7 +28,9 @@ internal sealed class EnsembleState(
     {
         get
         {
-            var withTree = servers.FirstOrDefault(server => server is { Answer.Serves: true, Report: not null });
+            // All servers have the same tree, but an older version has fewer checks.
+            var withTree = servers.Where(server => server is { Answer.Serves: true, Report: not null })
+                .MaxBy(server => server.Report!.OfTree.Count);
             return from server in servers
                    from finding in Judge(server).Concat(server == withTree ? server.Report!.OfTree : [])
                    orderby finding.Weight descending

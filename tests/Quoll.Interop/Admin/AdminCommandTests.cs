@@ -62,6 +62,7 @@ public sealed partial class AdminCommandTests : IAsyncLifetime
         Assert.Equal(
             [
                 ".disk_free_bytes: Number", ".disk_size_bytes: Number", ".log_disk_waits_ms: Number",
+                ".oversized_child_lists: Number",
                 ".rate_limit_delayed_count: Number", ".rate_limit_exceeded_count: Number",
                 ".serial_work_percent: Number", ".tree_size_bytes: Number", ".tree_size_limit_bytes: Number",
                 ".znode_counters_left: Number",

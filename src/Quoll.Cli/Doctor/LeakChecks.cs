@@ -1,0 +1,72 @@
+using Quoll.Admin.Shapes;
+using Quoll.Cli.Shell;
+using Quoll.Tools.Findings;
+using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
+
+namespace Quoll.Cli.Doctor;
+
+/// <summary>Looks for leaked watches and children. A large application may need that many, so it only warns.</summary>
+internal static class LeakChecks
+{
+    private const int ManyOfClient = 100_000;
+    private const int ManyOfServer = 1_000_000;
+    private const int MaxNamed = 3;
+
+    /// <summary>A fifth of these rows can be silent clients, which come first in every order.</summary>
+    private const string MostWatches = "cons?sort=watches&limit=10";
+
+    public static async Task<List<Finding>> RunAsync(
+        ServerQuestions questions, IReadOnlyList<SurveyedServer> servers, CancellationToken stop)
+    {
+        List<Finding> findings = [.. OfHiddenLists(servers)];
+        foreach (var server in servers.Where(server => server.Answer is { Serves: true, Watches: >= ManyOfClient }))
+        {
+            var (listed, _) = await questions.ViewAsync(
+                server.Asked, MostWatches, PeerJson.Default.ConnectionLines, stop);
+            findings.AddRange(OfWatches(server.Answer, listed?.Lines));
+        }
+
+        return findings;
+    }
+
+    /// <param name="server">The server.</param>
+    /// <param name="lines">Its clients with most watches, as in <c>cons</c>; null if it does not list them.</param>
+    public static IEnumerable<Finding> OfWatches(ServerAnswer server, IEnumerable<string>? lines)
+    {
+        if (lines is null)
+            return OfUnlistedWatches(server);
+        return lines.SelectMany(line => ShellConnection.Parse(server.Name, line))
+            .Where(client => client.Watches >= ManyOfClient).OrderByDescending(client => client.Watches).Take(MaxNamed)
+            .Select(client => Finding.Warn(
+                $"{server.Name}: the client {client.Address} (session {client.Session}) has {client.Watches} watches.",
+                "If it leaks them, restart it, or end its session with quoll sessions --end."));
+    }
+
+    // Many clients with a few watches each are usual. If even their average is high, one of them has too many.
+    private static Finding[] OfUnlistedWatches(ServerAnswer server)
+    {
+        if (!(server.Watches >= ManyOfServer || server.Watches >= ManyOfClient * server.Connections))
+            return [];
+        var what = $"{server.Name} has {server.Watches} watches for {server.Connections} connections, "
+            + "so a client may leak them.";
+        var advice = server.Program.StartsWith("quoll-", StringComparison.Ordinal)
+            ? "To see which client, log in as the superuser, with --auth."
+            : "Apache's server lists them by session with the four-letter word wchc, which can pause the server.";
+        return [Finding.Warn(what, advice)];
+    }
+
+    // A server that sends its own report has these findings in it, with the paths that the caller may see.
+    private static Finding[] OfHiddenLists(IReadOnlyList<SurveyedServer> servers)
+    {
+        var reporting = servers.Where(server => server.Numbers?["zk_oversized_child_lists"] > 0).ToList();
+        if (reporting.Count == 0 || reporting.Exists(server => server.Report is not null))
+            return [];
+        return
+        [
+            Finding.Warn(
+                "A znode has so many children that Java's client cannot read their list by default.",
+                "To see its path, log in as the superuser, with --auth."),
+        ];
+    }
+}
