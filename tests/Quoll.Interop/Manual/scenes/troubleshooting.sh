@@ -1,6 +1,63 @@
 # shellcheck shell=bash
 scene_troubleshooting() {
-  ensemble
+  ensemble_with_old_tasks
   run 'sudo quoll doctor'
   run 'quoll doctor --server'
+  delete_old_children
+  end_a_flood_of_watches
+  release_a_stuck_lock
+}
+
+incident() { python3 tests/Quoll.Interop/Manual/incidents.py "$@"; }
+
+ensemble_with_old_tasks() {
+  local id folder
+  install_files
+  incident old-tasks > /mnt/old-tasks
+  for id in 1 2 3; do
+    folder=/machines/zk$id/var/lib/quoll/version-2
+    install -d -o quoll -g quoll "$folder"
+    install -o quoll -g quoll -m 640 /mnt/old-tasks "$folder/snapshot.1"
+  done
+  ensemble
+}
+
+# Usage: end_session ID_ON_THE_PAGE ID
+end_session() {
+  sed -i "s/--end $1/--end $2/" /mnt/waiting/*
+  confirm "--end $2"
+}
+
+delete_old_children() {
+  local new
+  new=task-$(< /proc/sys/kernel/random/uuid)
+  quoll create "/tasks/$new"
+  run 'quoll doctor --server'
+  confirm 'quoll find /tasks'
+  quoll ls /tasks | shows "[$new]"
+}
+
+end_a_flood_of_watches() {
+  incident watches zk2 > /mnt/leaker &
+  local leaker=$!
+  eventually test -s /mnt/leaker
+  run 'quoll doctor --server'
+  end_session 0x2a2c348e00b0007 "$(< /mnt/leaker)"
+  wait "$leaker"
+  quoll doctor --server zk1:2181 > /mnt/findings
+  fails grep -E 'watches|children' /mnt/findings
+}
+
+release_a_stuck_lock() {
+  local holder next
+  quoll lock /jobs/report --timeout 40s -- sleep infinity &
+  holder=$!
+  eventually sh -c "quoll locks /jobs | grep holds"
+  quoll lock /jobs/report --timeout 40s -- true &
+  next=$!
+  eventually sh -c "quoll locks /jobs | grep waits"
+  run 'quoll locks'
+  end_session 0x1a2c348e00b0001 "$(quoll locks /jobs | awk '$1 == "holds" { print $3 }')"
+  wait "$next"
+  fails wait "$holder"
 }
