@@ -43,7 +43,8 @@ internal static class ArchiveCommands
 
             if (invocation.Get(file) is { } written)
                 invocation.Show(() => $"{count} znodes were written to {written}", () => count);
-        }, invocation => invocation.Get(file) is null), path, file, ephemerals, moment, past.Data, past.Logs);
+        }, invocation => invocation.Get(file) is null && invocation.Console.HasResult),
+        path, file, ephemerals, moment, past.Data, past.Logs);
     }
 
     // Replace an existing file only when the export is complete.

@@ -21,6 +21,9 @@ internal static partial class ChangesCommand
             "Show every change of a znode and its subtree, in order.\n"
             + "quoll changes /app --follow\n"
             + "quoll changes /app --after 0x100000007 -o json";
+
+        // The feed may have nothing to show for a long time, so its first line is enough to end without a reader.
+        var isFirst = true;
         return shell.Define("changes", help, StreamedOutput.Of(async invocation =>
         {
             var start = invocation.Get(after) ?? (invocation.Get(follow) ? "now" : "oldest");
@@ -31,7 +34,7 @@ internal static partial class ChangesCommand
             var root = servers.Split('/', 2) is [_, { Length: > 0 } chroot] ? $"/{chroot}" : "";
             var query = $"below={Uri.EscapeDataString(root + invocation.Get(path))}&follow={invocation.Get(follow)}"
                 + $"&show={(invocation.Format == OutputFormat.Json ? "data" : "names")}";
-            var isFirst = true;
+            isFirst = true;
             var feed = new FeedClient(invocation, query, Take) { After = start };
             await feed.RunAsync(invocation.Get(follow));
 
@@ -44,7 +47,7 @@ internal static partial class ChangesCommand
             }
 
             FeedChange Strip(FeedChange change) => change with { Path = Paths.Strip(root, change.Path) };
-        }), path, follow, after);
+        }, _ => !isFirst), path, follow, after);
     }
 
     private static void Show(FeedLine line, Invocation invocation)

@@ -45,6 +45,9 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
     /// <summary>Tells whether results go to a pipe that nobody reads.</summary>
     public Func<bool> HasLostItsReader { get; init; } = () => false;
 
+    /// <summary>True once a result or an event has been written.</summary>
+    public bool HasResult { get; private set; }
+
     public TextReader Input => input;
 
     /// <summary>The console of this process.</summary>
@@ -87,7 +90,7 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
             return false;
         lock (_gate)
         {
-            RemoveProgressFor(output);
+            BeginWriting(output);
             output.Flush();
             stream.Write(bytes);
             stream.Flush();
@@ -167,11 +170,12 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
     public static bool IsCommand(char letter) => (char.IsControl(letter) && letter is not ('\n' or '\t'))
         || letter is (>= '\u202a' and <= '\u202e') or (>= '\u2066' and <= '\u2069');
 
-    private void RemoveProgressFor(TextWriter writer)
+    private void BeginWriting(TextWriter writer)
     {
         if (_hasProgress)
             Progress(null);
-        if (writer == output && ProgressDisplay == ProgressDisplay.UntilFirstResult)
+        HasResult |= writer == output;
+        if (HasResult && ProgressDisplay == ProgressDisplay.UntilFirstResult)
             ProgressDisplay = ProgressDisplay.Never;
     }
 
@@ -188,7 +192,7 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
             text = Escape(text);
         lock (_gate)
         {
-            RemoveProgressFor(writer);
+            BeginWriting(writer);
             if (Editor is not null)
                 output.Write("\r\e[K");
             writer.WriteLine(colour is null ? text : $"{colour}{text}\e[0m");

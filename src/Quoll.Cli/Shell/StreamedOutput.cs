@@ -10,9 +10,10 @@ internal static class StreamedOutput
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(200);
 
     /// <param name="run">The command's action.</param>
-    /// <param name="mayEnd">False while the command must continue without a reader, as when it writes a file.</param>
+    /// <param name="mayEnd">False while the command must continue without a reader. By default, that is until its first
+    /// result, so that an unreachable server or a missing znode still gives its exit code.</param>
     public static Func<Invocation, Task> Of(Func<Invocation, Task> run, Func<Invocation, bool>? mayEnd = null) =>
-        invocation => RunAsync(invocation, run, mayEnd ?? (_ => true));
+        invocation => RunAsync(invocation, run, mayEnd ?? (running => running.Console.HasResult));
 
     /// <summary>The same for an action that awaits nothing.</summary>
     public static Func<Invocation, Task> Of(Action<Invocation> run) => Of(invocation =>

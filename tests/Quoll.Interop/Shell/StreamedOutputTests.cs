@@ -16,7 +16,8 @@ public sealed class StreamedOutputTests(RecipeServers servers)
     private const int Depth = 300;
 
     [Theory]
-    [InlineData("addWatch /chain | true", 0)]
+    [InlineData("find /missing | true", 1)]
+    [InlineData("export /missing | true", 1)]
     [InlineData("top | head -n 1", 0)]
     [InlineData("find /chain | head -n 1", 0)]
     [InlineData("tree /chain | head -n 1", 0)]
@@ -33,6 +34,23 @@ public sealed class StreamedOutputTests(RecipeServers servers)
 
         Assert.Equal($"exit {code}", printed[^1]);
         Assert.DoesNotContain(printed, line => line.Contains("permission", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_watch_ends_with_its_reader()
+    {
+        var root = await CreateChainAsync(1, AclEntry.Open[0]);
+        await using var client = await ZooKeeperClient.ConnectAsync(await ServerAsync() + root);
+
+        var watching = RunAsync(await ServerAsync() + root, "addWatch /leaf | head -c 1 > /dev/null");
+
+        // Nothing shows when the watch is set, so the changes go on until the command has ended.
+        await Deadline.PollAsync(TimeSpan.FromMinutes(1), "the end of addWatch", async () =>
+        {
+            await client.PutAsync("/leaf", "changed");
+            return watching.IsCompleted ? watching : null;
+        });
+        Assert.Equal("exit 0", (await watching)[^1]);
     }
 
     [Theory]
