@@ -198,6 +198,18 @@ scenario_archive_beside_a_listener() {
 
   stop_listener
   refuses_to_start
+
+  # On other ports than the default, a first installation also accepts a listener on another address.
+  quoll serve --set dataDir=/tmp/other --set admin.enableServer=false --set clientPortAddress=127.0.0.2 \
+    --set clientPort=2183 &
+  listener=$!
+  quoll ls / --server 127.0.0.2:2183 --timeout 60s
+  configure_port 2183 127.0.0.1
+  /usr/share/quoll/serve --check
+  configure_port 2183
+  fails /usr/share/quoll/serve --check
+  stop_listener
+
   configure_port 2182
   starts
   configure_port 2181
