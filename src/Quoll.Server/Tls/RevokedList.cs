@@ -43,7 +43,7 @@ internal sealed partial class RevokedList
     /// <summary>Names the first lines of the file that probably lock out nothing.</summary>
     public IReadOnlyList<string> Warnings { get; private init; } = [];
 
-    /// <summary>Lists with the same fingerprint reject the same certificates.</summary>
+    /// <summary>Within one version, lists with the same fingerprint reject the same certificates.</summary>
     public string Fingerprint
     {
         get
