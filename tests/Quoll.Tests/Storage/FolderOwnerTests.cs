@@ -139,7 +139,7 @@ public sealed class FolderOwnerTests : ILogger, IDisposable
 
     public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
 
-    public void Log<TState>(
+    void ILogger.Log<TState>(
         LogLevel logLevel, EventId eventId, TState state, Exception? exception,
         Func<TState, Exception?, string> formatter) => _warnings.Add(formatter(state, exception));
 
