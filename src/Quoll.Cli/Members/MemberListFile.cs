@@ -36,7 +36,14 @@ internal static partial class MemberListFile
         }
 
         var entries = file.Entries.Where(entry => EnsembleLines.IsOne(entry.Key)).ToList();
-        return entries.Exists(entry => entry.Key.StartsWith("server.", StringComparison.Ordinal))
+        var servers = entries.FindAll(entry => entry.Key.StartsWith("server.", StringComparison.Ordinal));
+        foreach (var (key, value, line) in servers)
+        {
+            if (servers.Find(first => first.Key == key).Value != value)
+                throw new UsageException($"{name}:{line}: {key} is defined again: each server needs its own id.");
+        }
+
+        return servers.Count > 0
             ? [.. entries.Select(entry => $"{entry.Key}={entry.Value}")]
             : throw new UsageException($"{name} has no line server.N=...");
     }

@@ -45,6 +45,7 @@ public sealed class MemberListFileTests
 
     [Theory]
     [InlineData("sever.2=zk2:2888:3888;2181")]
+    [InlineData("server.1=zk2:2888:3888")]
     [InlineData("Server.2=zk2:2888:3888:observer")]
     [InlineData("server2=[fd00::2]:2888:3888|zk2:2888:3888")]
     [InlineData("server 2 = zk2:2888:3888")]
