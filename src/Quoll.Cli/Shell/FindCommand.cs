@@ -61,6 +61,8 @@ internal sealed class FindCommand(ShellContext shell)
             throw new UsageException("--delete spares ephemeral znodes, so it cannot be combined with --owner.");
         if (!new Option[] { _name, _larger, _older, _newer }.Any(IsGiven))
             throw new UsageException("--delete needs a condition: --name, --larger, --older or --newer.");
+        if (invocation.Get(_larger) < 0)
+            throw new UsageException("--larger cannot be negative with --delete: every znode would match.");
         var plan = await DeletionPlan.MakeAsync(invocation, invocation.Get(_path), ConditionOf(invocation));
         plan.Confirm(invocation);
         await new CheckedDeletion(invocation, await invocation.ConnectAsync()).RunAsync(plan);

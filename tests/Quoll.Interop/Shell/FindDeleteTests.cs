@@ -22,6 +22,7 @@ public sealed class FindDeleteTests(RecipeServers servers) : IAsyncDisposable
     [Theory]
     [InlineData("find --older 7d --delete", "needs a path")]
     [InlineData("find /t --delete", "needs a condition")]
+    [InlineData("find /t --larger -100 --delete", "cannot be negative")]
     [InlineData("find /t --name * --owner any --delete", "cannot be combined with --owner")]
     public async Task It_needs_a_path_and_a_condition_and_refuses_an_owner(string line, string message)
     {
