@@ -119,6 +119,7 @@ public sealed class JobStopTests
 
     private static ClientProgram StartAsGroup(CronScene scene, string script, string schedule = "@yearly") =>
         ClientProgram.Start(
-            "setsid", ServerCommand.QuollProgram, "cron", Job, "--schedule", schedule, "--max-delay", "400d",
-            "--timeout", "2m", "--server", scene.Server.Address, "--", "sh", "-c", script);
+            "sh", "-c", "exec setsid \"$0\" \"$@\" 2>&1", ServerCommand.QuollProgram, "cron", Job,
+            "--schedule", schedule, "--max-delay", "400d", "--timeout", "2m", "--server", scene.Server.Address,
+            "--", "sh", "-c", script);
 }
