@@ -78,7 +78,8 @@ internal sealed class InitSteps(InitFolder folder, InitPlan plan, RevokedReport 
             .. Install("--renew"),
         ];
         var check = $"After 12 seconds, doctor must report \"{revoked}\" for all servers:";
-        lines.AddRange(["", check, .. Connect(), "  quoll doctor", "Then try the old key, which must be refused."]);
+        lines.AddRange(["", check, .. Connect(), "  quoll doctor"]);
+        lines.Add("Then try the old key, from a copy of the client's earlier folder. It must be refused.");
         if (request.Revoked.Any(name => plan.ClientNamed(name) == InitNames.Admin))
             lines.Add("The old key of admin had all permissions, so check the ACLs, for example with quoll export.");
         lines.AddRange(request.Revoked.Where(name => plan.ClientNamed(name) is null).Select(name =>
