@@ -67,7 +67,7 @@ internal static class ScheduleParser
         ? zone
         : throw new ArgumentException(
             $"The time zone '{name}' was not found on this machine. On Linux, install the package tzdata, and use a "
-            + "name such as Europe/Berlin. On Windows, use a name that 'tzutil /l' lists.");
+            + "name such as Europe/Berlin, with its capitals. On Windows, use a name that 'tzutil /l' lists.");
 
     private static ArgumentException Invalid(string text, string why) =>
         new($"The schedule '{text}' is invalid. {why}");

@@ -50,7 +50,7 @@ internal static class ProgramSearch
         }
         catch (Win32Exception)
         {
-            return "Not found on the PATH. Write its full path.";
+            return "Not found on the PATH. Write its full path, or use sh -c for a line of shell commands.";
         }
     }
 
