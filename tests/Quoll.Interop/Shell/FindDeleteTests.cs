@@ -271,7 +271,7 @@ public sealed class FindDeleteTests(RecipeServers servers) : IAsyncDisposable
         await OpenAsync(kind);
         await CreateChildrenAsync(Enumerable.Range(0, 30).Select(i => $"{i}{new string('x', 50_000)}"), batch: 10);
 
-        Assert.Equal("Deleted 30 znodes.\n", (await _direct.DoAsync("find /t --larger -1 --delete")).Output);
+        Assert.Equal("Deleted 30 znodes.\n", (await _direct.DoAsync("find /t --name * --delete")).Output);
         Assert.Empty(await RemainingAsync());
     }
 
