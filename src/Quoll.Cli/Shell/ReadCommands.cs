@@ -44,7 +44,8 @@ internal static class ReadCommands
                 () => invocation.Get(stat) ? $"{names}\n{StatText.Write(children.Stat)}" : names,
                 () => JsonAnswer.Array(children.Names));
             await WatchCommands.FollowAsync(invocation, changed, WatchKinds.Children);
-        }, invocation => invocation.Get(recursive)), path, stat, watch.Option, recursive, watch.Word);
+        }, invocation => invocation.Get(recursive) && invocation.Console.HasResult),
+        path, stat, watch.Option, recursive, watch.Word);
     }
 
     private static Command Get(ShellContext shell)

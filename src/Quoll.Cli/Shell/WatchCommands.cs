@@ -54,7 +54,7 @@ internal static class WatchCommands
                 _ = invocation.Shell.Watches.ShowAsync(stream, kind, CancellationToken.None);
             else
                 await FollowAsync(invocation, client, stream, kind);
-        }, _ => shell.IsSingleCommand), path, mode);
+        }, _ => shell.IsSingleCommand && shell.Console.HasResult), path, mode);
     }
 
     private static async Task FollowAsync(

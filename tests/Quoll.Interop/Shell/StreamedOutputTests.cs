@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Net;
+using System.Net.Sockets;
 using Quoll.Cli;
 using Quoll.Cli.Shell;
 using Quoll.Cli.Toolkit;
@@ -18,6 +20,7 @@ public sealed class StreamedOutputTests(RecipeServers servers)
     [Theory]
     [InlineData("find /missing | true", 1)]
     [InlineData("export /missing | true", 1)]
+    [InlineData("ls -R /missing | true", 1)]
     [InlineData("top | head -n 1", 0)]
     [InlineData("find /chain | head -n 1", 0)]
     [InlineData("tree /chain | head -n 1", 0)]
@@ -34,6 +37,17 @@ public sealed class StreamedOutputTests(RecipeServers servers)
 
         Assert.Equal($"exit {code}", printed[^1]);
         Assert.DoesNotContain(printed, line => line.Contains("permission", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_watch_without_a_reader_still_reports_a_server_that_does_not_answer()
+    {
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
+        silent.Start();
+
+        var printed = await RunAsync($"{silent.LocalEndpoint}", "addWatch /leaf --timeout 2s | true");
+
+        Assert.Equal("exit 6", printed[^1]);
     }
 
     [Fact]
