@@ -5,7 +5,7 @@ using System.Text.Unicode;
 
 namespace Quoll.Cli.Platform;
 
-/// <summary>What this process got from its caller, and passes on to the programs that it starts.</summary>
+/// <summary>The environment and terminal modes that this process inherited, and passes on to its children.</summary>
 internal sealed class InheritedState
 {
     private static InheritedState? _recorded;

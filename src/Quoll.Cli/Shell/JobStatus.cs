@@ -4,7 +4,7 @@ using Quoll.Jobs;
 
 namespace Quoll.Cli.Shell;
 
-/// <summary>What <c>cron</c> has read about a scheduled job.</summary>
+/// <summary>The record and the number of copies of a scheduled job, which <c>cron</c> shows as its status.</summary>
 internal sealed record JobStatus(string Path, DateTimeOffset ReadAt)
 {
     public static readonly string[] Heads =

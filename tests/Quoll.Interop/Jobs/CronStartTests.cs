@@ -4,7 +4,7 @@ using static Quoll.Interop.Jobs.CronScene;
 
 namespace Quoll.Interop.Jobs;
 
-/// <summary>What the published <c>quoll cron</c> accepts at its start, and what it gives its program.</summary>
+/// <summary><c>quoll cron</c> checks its command line, and passes the time and the token to its program.</summary>
 [Trait("server", "Quoll")]
 public sealed class CronStartTests
 {

@@ -9,7 +9,7 @@ using static Quoll.Interop.Jobs.CronScene;
 
 namespace Quoll.Interop.Jobs;
 
-/// <summary>What happens to a run when its copy is stopped, or loses the lock.</summary>
+/// <summary>A copy finishes or cancels its run when it is stopped, or loses the lock.</summary>
 [Trait("server", "Quoll")]
 public sealed class JobStopTests
 {
