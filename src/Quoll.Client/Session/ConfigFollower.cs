@@ -106,23 +106,10 @@ internal sealed class ConfigFollower(ZooKeeperClient client, SessionHost host) :
     /// <summary>Sends <c>srvr</c>, which every server allows, and waits until it closes the connection.</summary>
     private async Task<(ServerAddress Server, string? Failure)> ProbeAsync(ServerAddress server, TimeSpan limit)
     {
-        using var timeout = new CancellationTokenSource(limit, client.Options.TimeProvider);
-        try
-        {
-            var stream = await Connection.DialAsync(client.Options, server, timeout.Token).ConfigureAwait(false);
-            await using var _ = stream.ConfigureAwait(false);
+        return (server, await ServerProbe.SendAsync(host, server, "srvr", limit, DrainAsync).ConfigureAwait(false));
 
-            // With TLS 1.3, the server finishes the handshake last. It could count an immediate close as a failure.
-            await stream.WriteAsync("srvr"u8.ToArray(), timeout.Token).ConfigureAwait(false);
-            await stream.CopyToAsync(Stream.Null, timeout.Token).ConfigureAwait(false);
-            return (server, null);
-        }
-#pragma warning disable CA1031 // DNS, sockets, TLS or the program's own code may fail.
-        catch (Exception e)
-#pragma warning restore CA1031
-        {
-            return (server, timeout.IsCancellationRequested ? "the server did not answer in time" : e.Message);
-        }
+        // With TLS 1.3, the server finishes the handshake last. It could count an immediate close as a failure.
+        static Task DrainAsync(Stream stream, CancellationToken token) => stream.CopyToAsync(Stream.Null, token);
     }
 
     private void Follow(ServerAddress[] servers)

@@ -248,26 +248,14 @@ internal sealed class Connection
 /// <summary>Asks a server whether it has a quorum (<c>isro</c>), while the client is connected to one without.</summary>
 internal sealed class ReadWriteProbe(SessionHost host, ServerAddress server) : IThreadPoolWorkItem
 {
-    public async void Execute()
+    // A failure needs no handling: the client asks the next server later.
+    public void Execute() => _ = ServerProbe.SendAsync(host, server, "isro", host.Options.ConnectTimeout, ReadAsync);
+
+    private async Task ReadAsync(Stream stream, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(host.Options.ConnectTimeout, host.Options.TimeProvider);
-        try
-        {
-            var stream = await Connection.DialAsync(host.Options, server, timeout.Token).ConfigureAwait(false);
-            await using var _ = stream.ConfigureAwait(false);
-            await stream.WriteAsync("isro"u8.ToArray(), timeout.Token).ConfigureAwait(false);
-            var answer = new byte[2];
-            if (await stream.ReadAtLeastAsync(answer, 2, throwOnEndOfStream: false, timeout.Token).ConfigureAwait(false) == 2
-                && answer.AsSpan().SequenceEqual("rw"u8))
-            {
-                host.OnReadWriteServer(server);
-            }
-        }
-#pragma warning disable CA1031 // As for any connection, everything may fail. The client asks the next server later.
-        catch (Exception)
-#pragma warning restore CA1031
-        {
-            return;
-        }
+        var answer = new byte[2];
+        await stream.ReadExactlyAsync(answer, cancellationToken).ConfigureAwait(false);
+        if (answer.AsSpan().SequenceEqual("rw"u8))
+            host.OnReadWriteServer(server);
     }
 }

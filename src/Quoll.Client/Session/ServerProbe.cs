@@ -1,0 +1,29 @@
+using System.Text;
+
+namespace Quoll.Client.Session;
+
+/// <summary>Sends a four-letter word to a server, on a connection of its own.</summary>
+internal static class ServerProbe
+{
+    /// <summary>Returns why the exchange failed, or null if it succeeded within the limit.</summary>
+    public static async Task<string?> SendAsync(
+        SessionHost host, ServerAddress server, string word, TimeSpan limit,
+        Func<Stream, CancellationToken, Task> readAnswer)
+    {
+        using var timeout = new CancellationTokenSource(limit, host.Options.TimeProvider);
+        try
+        {
+            var stream = await Connection.DialAsync(host.Options, server, timeout.Token).ConfigureAwait(false);
+            await using var _ = stream.ConfigureAwait(false);
+            await stream.WriteAsync(Encoding.ASCII.GetBytes(word), timeout.Token).ConfigureAwait(false);
+            await readAnswer(stream, timeout.Token).ConfigureAwait(false);
+            return null;
+        }
+#pragma warning disable CA1031 // DNS, sockets, TLS or the program's own code may fail.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            return timeout.IsCancellationRequested ? "the server did not answer in time" : e.Message;
+        }
+    }
+}
