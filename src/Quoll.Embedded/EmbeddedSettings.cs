@@ -76,7 +76,8 @@ internal sealed class EmbeddedSettings(SectionSettings section, string environme
 
         if (config.File is null && report.Find("dataDir") is null)
         {
-            report.Errors.RemoveAll(error => error.Message.Contains(config.Storage.DataDir, StringComparison.Ordinal));
+            // The default directory will not be used, so its errors would mislead.
+            report.Errors.RemoveAll(error => error.Directory == config.Storage.DataDir);
             report.Error(Problem(
                 $"dataDir is missing. In the {environment} environment, name a directory on a durable disk that a "
                 + "deployment does not replace, such as \"dataDir\": \"/var/lib/quoll\""

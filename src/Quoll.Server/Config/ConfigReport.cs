@@ -56,8 +56,14 @@ internal sealed class ConfigReport
 
     public void Error(Setting at, string message) => Add(at, message, isError: true);
 
+    public void DirectoryError(Setting at, string directory, string message) =>
+        Errors.Add(ProblemAt(at, message) with { Directory = directory });
+
     public void Warn(Setting at, string message) => Add(at, message, isError: false);
 
-    public void Add(Setting at, string message, bool isError) => (isError ? Errors : Warnings).Add(new ConfigProblem(
-        at is { IsOverride: true, File: null } ? $"--set {message}" : message, at.Key, at.File, at.Line));
+    public void Add(Setting at, string message, bool isError) =>
+        (isError ? Errors : Warnings).Add(ProblemAt(at, message));
+
+    private static ConfigProblem ProblemAt(Setting at, string message) => new(
+        at is { IsOverride: true, File: null } ? $"--set {message}" : message, at.Key, at.File, at.Line);
 }

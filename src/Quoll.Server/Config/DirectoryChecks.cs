@@ -20,9 +20,9 @@ internal static class DirectoryChecks
             return;
 
         if (HasFiles(log.Value, "snapshot.*"))
-            report.Error(log, $"dataLogDir={log.Value}: it holds snapshots, which belong in dataDir");
+            Refuse(log, report, "it holds snapshots, which belong in dataDir");
         if (HasFiles(data.Value, "log.*"))
-            report.Error(data, $"dataDir={data.Value}: it holds transaction logs; move them to dataLogDir first");
+            Refuse(data, report, "it holds transaction logs; move them to dataLogDir first");
 
         Setting At(string key, string path) => (report.Find(key) ?? new(key, path, null, null)) with { Value = path };
     }
@@ -30,12 +30,15 @@ internal static class DirectoryChecks
     private static void CheckDirectory(Setting place, bool mayCreate, ConfigReport report)
     {
         if (File.Exists(place.Value))
-            report.Error(place, $"{place.Key}={place.Value}: it is a file or a broken link, not a directory");
+            Refuse(place, report, "it is a file or a broken link, not a directory");
         else if (!mayCreate && !Directory.Exists(Path.Combine(place.Value, DataFiles.Version)))
-            report.Error(place,
-                $"{place.Key}={place.Value}: the subdirectory {DataFiles.Version} does not exist, and "
+            Refuse(place, report,
+                $"the subdirectory {DataFiles.Version} does not exist, and "
                 + "datadir.autocreate=false forbids creating it");
     }
+
+    private static void Refuse(Setting place, ConfigReport report, string why) =>
+        report.DirectoryError(place, place.Value, $"{place.Key}={place.Value}: {why}");
 
     /// <summary>Returns false if the directory cannot be listed: the storage reports that error when it opens the directory.</summary>
     private static bool HasFiles(string directory, string pattern)

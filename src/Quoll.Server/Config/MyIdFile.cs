@@ -58,7 +58,7 @@ internal static class MyIdFile
 
         long? Fail(string what)
         {
-            report.Error(at, what);
+            report.DirectoryError(at, config.Storage.DataDir, what);
             return null;
         }
     }

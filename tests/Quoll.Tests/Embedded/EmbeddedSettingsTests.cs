@@ -59,6 +59,21 @@ public sealed class EmbeddedSettingsTests : ConfigScratch
     public void Members_without_a_directory_are_told_only_of_that() => AssertRefused("dataDir is missing", Members);
 
     [Fact]
+    public void A_missing_dataDir_hides_only_the_errors_of_the_default_directory()
+    {
+        var logs = EscapePaths(Path.GetFullPath("quoll-data-logs"));
+
+        var errors = Read(
+            "Production",
+            $"\"standaloneEnabled\": true, \"datadir.autocreate\": false, \"dataLogDir\": \"{logs}\"").Errors;
+
+        Assert.Collection(
+            errors,
+            error => Assert.Equal("dataLogDir", error.Key),
+            error => Assert.StartsWith("dataDir is missing", error.Message, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void A_missing_section_or_file_is_named()
     {
         var withoutFile = Read("Production", $"\"file\": \"{EscapePaths(CfgPath)}\"").Errors;
