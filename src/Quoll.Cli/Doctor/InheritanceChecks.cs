@@ -11,9 +11,6 @@ namespace Quoll.Cli.Doctor;
 /// <summary>Checks that <c>inheritAcls</c> protects its subtrees. It warns only if the key is set somewhere.</summary>
 internal static class InheritanceChecks
 {
-    /// <summary>Begins a finding that is no reason for a warning, but means that the view is partial.</summary>
-    public const string NotChecked = "Not checked:";
-
     public static async Task<List<Finding>> RunAsync(
         ShellSurvey survey, IEnumerable<ServerAnswer> servers, AclInheritance? configured, CancellationToken stop)
     {
@@ -23,8 +20,7 @@ internal static class InheritanceChecks
         if (configured is null && Array.TrueForAll(known, member => member.Rule is null))
         {
             return [.. failed.Where(member => member.Server is { Serves: true, IsAsked: true })
-                .Select(member => Finding.Ok($"{NotChecked} inheritAcls on {member.Name}, because "
-                    + $"{member.Failure}"))];
+                .Select(member => Finding.Skipped($"inheritAcls on {member.Name}, because {member.Failure}"))];
         }
 
         List<Finding> findings =
@@ -113,7 +109,7 @@ internal static class InheritanceChecks
         }
         catch (NoAuthException)
         {
-            return Finding.Ok($"{NotChecked} whether {path} has a restricted ACL, as inheritAcls requires "
+            return Finding.Skipped($"whether {path} has a restricted ACL, as inheritAcls requires "
                 + "(no permission to read the ACL)");
         }
         catch (ZooKeeperException e)

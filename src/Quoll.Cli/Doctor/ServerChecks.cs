@@ -28,7 +28,7 @@ internal static class ServerChecks
             : state.Servers.Where(server => !server.IsNamed).Select(server => server.Answer.Name).ToHashSet();
         List<Finding> findings =
         [
-            .. OfHeadline(state).Select(each => Weigh(each, others.Count > 0 && each.What == Headline.Unconfirmed)),
+            .. OfHeadline(state).Select(each => Weigh(each, others.Count > 0 && state.Headline.IsUnconfirmed)),
             .. state.Findings.Select(each => Weigh(each.Finding, others.Contains(each.Server))),
             .. state.Servers.Select(WhyUnchecked).OfType<Finding>(),
             .. await LeakChecks.RunAsync(survey.Questions, state.Servers, invocation.Stop),
@@ -61,7 +61,7 @@ internal static class ServerChecks
             .Distinct();
 
     private static string Summary(List<Finding> findings) =>
-        findings.Exists(finding => finding.What.StartsWith(InheritanceChecks.NotChecked, StringComparison.Ordinal))
+        findings.Exists(finding => finding.IsSkipped)
             ? "no fault was found, but not everything could be checked"
             : "all is well";
 

@@ -21,7 +21,13 @@ internal enum Weight
 /// <param name="Advice">What the operator can do; empty if nothing is wrong.</param>
 internal sealed record Finding(Weight Weight, string What, string Advice)
 {
+    /// <summary>The check could not run. Not public, so that it stays out of the JSON.</summary>
+    internal bool IsSkipped { get; private init; }
+
     public static Finding Ok(string what) => new(Weight.Good, what, "");
+
+    /// <summary>A finding that is no reason for a warning, but means that the view is partial.</summary>
+    public static Finding Skipped(string what) => Ok($"Not checked: {what}") with { IsSkipped = true };
 
     public static Finding Warn(string what, string advice) => new(Weight.Warning, what, advice);
 

@@ -8,10 +8,13 @@ namespace Quoll.Tools.Findings;
 internal sealed record Headline(
     [property: JsonConverter(typeof(JsonStringEnumConverter<Weight>))] Weight Weight, string Text)
 {
-    public const string Unconfirmed =
+    private const string Unconfirmed =
         "A server reports a quorum, but too few voters are reachable from here to confirm it.";
 
     private const string Partial = "Serving with a quorum. Not all members can be queried, so this view is partial.";
+
+    /// <summary>Too few voters answer to confirm the quorum. Not public, so that it stays out of the JSON.</summary>
+    internal bool IsUnconfirmed { get; private init; }
 
     /// <summary>Says in a sentence whether the ensemble works, and how many more voters may fail.</summary>
     /// <param name="servers">Each server once.</param>
@@ -50,7 +53,7 @@ internal sealed record Headline(
         // A voter with a full disk counts here, because it still serves clients. Its fault is a separate warning.
         return new VoterTally(ensemble, voters, links).MayFail switch
         {
-            VoterTally.NoQuorum => Fault(Unconfirmed),
+            VoterTally.NoQuorum => Fault(Unconfirmed) with { IsUnconfirmed = true },
             _ when servers.All(server => server.Role != ServerRole.Leader) =>
                 Warn("The leader is not reachable from here. Other servers still follow it."),
             0 => Warn("Serving. If one more voter fails, the quorum is lost."),

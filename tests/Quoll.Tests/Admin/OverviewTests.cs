@@ -33,6 +33,7 @@ public class OverviewTests
         var headline = Headline.Of(servers, EnsembleConfig.Parse(lines + "version=0"));
         var json = JsonSerializer.SerializeToNode(headline, ApiJson.Default.Headline)!;
         Assert.Equal(expected, $"{json["weight"]} {json["text"]}");
+        Assert.Equal(roles == "leader silent silent", headline.IsUnconfirmed);
     }
 
     [Theory]
