@@ -7,7 +7,6 @@ namespace Quoll.Cli.Shell;
 /// </summary>
 internal static class TextTable
 {
-    public const int UsualWidth = 80;
     private const int Gap = 2;
 
     /// <summary>The width of the terminal. Scripts get all columns, unless they set <c>COLUMNS</c>.</summary>
