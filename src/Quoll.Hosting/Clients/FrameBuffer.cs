@@ -22,6 +22,9 @@ internal sealed class FrameBuffer(RequestMemory? memory = null)
         get => new(_bytes, _start, _end - _start);
     }
 
+    /// <summary>The same bytes, for a caller that passes them to another thread.</summary>
+    public ReadOnlySequence<byte> Sequence => new(_bytes, _start, _end - _start);
+
     /// <summary>The length that the first frame announces; 0 until that has arrived.</summary>
     public uint Announced
     {

@@ -68,8 +68,8 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
     /// <param name="begin">Reports the new connection to the peer.</param>
     public async Task RunAsync(ConnectionContext context, Action<QuorumPeer> begin)
     {
-        _reader = context is PolledSocket polled
-            ? new PolledLinkReader(polled, this, loop)
+        _reader = context.Tcp is PolledSocket polled
+            ? new PolledLinkReader(context, polled, this, loop)
             : new PipeLinkReader(context.Transport.Input, this, loop);
         Remote = RemoteAddress.Of(context.RemoteEndPoint);
         context.Tcp?.ContinuesInline = true;

@@ -4,7 +4,7 @@ using Quoll.Server.Loop;
 
 namespace Quoll.Server.Peers;
 
-/// <summary>Reads a link from its pipe: with TLS, or on a system without epoll.</summary>
+/// <summary>Reads a link from its pipe, on a server without epoll.</summary>
 internal sealed class PipeLinkReader(PipeReader input, PeerLink link, PeerLoop loop) : ILinkReader
 {
     private TaskCompletionSource? _taken;

@@ -7,12 +7,16 @@ using Quoll.Hosting.Clients;
 namespace Quoll.Server.Tls;
 
 /// <summary>
-/// Runs TLS after the handshake from memory to memory, on the caller's thread and without waiting. One thread decrypts
-/// for the whole life of the connection, while one at a time encrypts.
+/// Runs TLS after the handshake from memory to memory, on the caller's thread and without waiting. One thread at a time
+/// decrypts, while one at a time encrypts.
 /// </summary>
 /// <param name="stream">Its <see cref="TransportStream"/> reads and writes here.</param>
 /// <param name="unread">Records that have left the socket with the handshake.</param>
-internal sealed class MemoryTls(TlsStream stream, byte[] unread) : IValueTaskSource<int>
+/// <param name="ownBuffer">
+/// The buffer for a decrypted record. With null, the connection borrows that of its thread, so the same thread must
+/// decrypt for its whole life.
+/// </param>
+internal sealed class MemoryTls(TlsStream stream, byte[] unread, byte[]? ownBuffer) : IValueTaskSource<int>
 {
     /// <summary>Each record takes about a microsecond, and an event is a record.</summary>
     private const int RecordsAtOnce = 256;
@@ -45,11 +49,12 @@ internal sealed class MemoryTls(TlsStream stream, byte[] unread) : IValueTaskSou
         _records = records.IsEmpty ? _records : records;
         Pending += _records.Length;
         ContinueRead();
+        var buffer = ownBuffer ?? (_decrypted ??= new byte[TlsStream.MaxRecord]);
         try
         {
-            while (!HasEnded && TryRead(_decrypted ??= new byte[TlsStream.MaxRecord]) is { } count)
+            while (!HasEnded && TryRead(buffer) is { } count)
             {
-                into.Append(_decrypted.AsSpan(0, count));
+                into.Append(buffer.AsSpan(0, count));
                 (HasEnded, Pending) = (count == 0, 0);
             }
         }

@@ -63,13 +63,21 @@ internal sealed class SecureConnection : ConnectionContext, IDuplexPipe
     /// <inheritdoc cref="TlsStream.EndRecordsWithFrames"/>
     public void EndRecordsWithFrames() => _stream.EndRecordsWithFrames();
 
-    /// <summary>Frees the input, from which the caller has taken all. It uses the socket from now on.</summary>
+    /// <summary>Like <see cref="LeaveInput"/>, but the caller also sends to the socket from now on.</summary>
     public MemoryTls LeavePipes()
+    {
+        _stream.Transport.WritesToMemory = true;
+        return LeaveInput(ownBuffer: null);
+    }
+
+    /// <summary>Frees the input, from which the caller has taken all. It reads the socket from now on.</summary>
+    /// <param name="ownBuffer">See <see cref="MemoryTls"/>.</param>
+    public MemoryTls LeaveInput(byte[]? ownBuffer)
     {
         var unread = _plain.Transport.Input.TryRead(out var read) ? read.Buffer.ToArray() : [];
         _plain.Transport.Input.Complete();
         Input.Complete();
-        return _stream.Transport.Memory = new MemoryTls(_stream, unread);
+        return _stream.Transport.Memory = new MemoryTls(_stream, unread, ownBuffer);
     }
 
     public override void Abort(ConnectionAbortedException abortReason) => _plain.Abort(abortReason);
@@ -101,7 +109,7 @@ internal sealed class SecureConnection : ConnectionContext, IDuplexPipe
 
     private async Task SayGoodbyeAsync()
     {
-        _stream.Transport.Memory = null;
+        _stream.Transport.WritesToMemory = false;
         await Output.CompleteAsync();
         await Input.CompleteAsync();
         await _stream.ShutdownAsync();

@@ -9,8 +9,11 @@ internal class TransportStream(IDuplexPipe transport) : Stream
     /// <summary>The handshake that is in progress; null once the connection is secure.</summary>
     public HandshakePermit? Handshake { get; set; }
 
-    /// <summary>While this is set, the bytes bypass the pipes.</summary>
+    /// <summary>While this is set, received bytes bypass the input pipe.</summary>
     public MemoryTls? Memory { get; set; }
+
+    /// <summary>While this is true, written bytes go to <see cref="Memory"/>, and bypass the output pipe.</summary>
+    public bool WritesToMemory { get; set; }
 
     /// <summary>While this is true, written bytes wait for a later write.</summary>
     public bool DefersFlush { get; set; }
@@ -56,7 +59,7 @@ internal class TransportStream(IDuplexPipe transport) : Stream
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
         // MemoryTls encrypts by Write, so this would be the answer to a record, out of order with the others.
-        if (Memory is not null)
+        if (WritesToMemory)
             throw new IOException("TLS renegotiation is not supported");
         if (DefersFlush)
         {
@@ -80,7 +83,7 @@ internal class TransportStream(IDuplexPipe transport) : Stream
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
 
     public override void Write(ReadOnlySpan<byte> buffer) =>
-        MemoryTls.OnWrite(Memory is null ? throw new NotSupportedException() : buffer);
+        MemoryTls.OnWrite(WritesToMemory ? buffer : throw new NotSupportedException());
 
     public override void Flush()
     {

@@ -1,7 +1,9 @@
 using System.Net;
+using Quoll.Client;
 using Quoll.Interop.Ensembles;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Security;
 
@@ -34,6 +36,50 @@ public sealed class TlsEnsembleTests : IDisposable
             await load.UntilAcknowledgedAsync(100);
             await load.FinishAsync();
             await ensemble.AssertAllTheSameAsync();
+        });
+    }
+
+    // Java changes its key after 2^37 bytes by default, which the link of a busy server reaches.
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task Links_with_Apache_carry_large_values_while_Java_changes_its_keys(int leader)
+    {
+        var stop = TestContext.Current.CancellationToken;
+        using var files = new TempDirectory();
+        var limits = files.File("java.security");
+        await File.WriteAllTextAsync(limits, "jdk.tls.keyLimits=AES/GCM/NoPadding KeyUpdate 2^20", stop);
+        var java = new Dictionary<string, string>
+        {
+            ["JAVA_TOOL_OPTIONS"] = $"-Djava.security.properties={limits} -Djavax.net.debug=ssl:handshake",
+        };
+        var plan = new EnsemblePlan(ServerKind.Quoll, ServerKind.Quoll, ServerKind.Apache)
+        {
+            Settings =
+            [
+                .. Settings("127.0.0.1"), "sslQuorum=true", "ssl.quorum.protocol=TLSv1.3",
+                "ssl.quorum.enabledProtocols=TLSv1.3", "ssl.quorum.ciphersuites=TLS_AES_128_GCM_SHA256",
+            ],
+            Environment = number => number == 3 ? java : null,
+            Leader = leader,
+        };
+        await using var ensemble = await EnsembleRun.StartAsync(plan);
+        await ensemble.ExplainAsync(async () =>
+        {
+            await ensemble.MakeLeadAsync(ensemble.Servers[leader - 1]);
+            var value = new byte[300_000];
+            new Random(leader).NextBytes(value);
+
+            // A broken link would fail a write, because these clients do not repeat any.
+            foreach (var server in ensemble.Servers)
+            {
+                await using var client = await ZooKeeperClient.ConnectAsync(server.Address, stop);
+                for (var i = 0; i < 8; i++)
+                    await client.CreateAsync($"/value-{server.Port}-{i}", value, CreateMode.Persistent, stop);
+            }
+
+            await ensemble.AssertAllTheSameAsync();
+            Assert.Contains("Consuming KeyUpdate", ensemble.Servers[2].WholeOutput, StringComparison.Ordinal);
         });
     }
 

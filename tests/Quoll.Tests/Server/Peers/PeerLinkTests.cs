@@ -147,7 +147,8 @@ public sealed class PeerLinkTests
         await using var dialed = here;
         Assert.SkipUnless(dialed is PolledSocket, "this system lacks epoll");
         host.Loop.Silence();
-        var reader = new PolledLinkReader((PolledSocket)dialed, new PeerLink(host.Loop, host.Links), host.Loop);
+        var link = new PeerLink(host.Loop, host.Links);
+        var reader = new PolledLinkReader(dialed, (PolledSocket)dialed, link, host.Loop);
         var continued = reader.RunAsync().ContinueWith(
             _ => Environment.CurrentManagedThreadId, CancellationToken.None,
             TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
