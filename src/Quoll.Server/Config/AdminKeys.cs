@@ -62,7 +62,7 @@ internal static class AdminKeys
         Flag("metricsProvider.counterSuffix", "false", (c, v) =>
             c with { Admin = c.Admin with { CountersEndInTotal = v } })
             .From(QuollOnly)
-            .Means("With `true`, the names of counters end in `_total`, as in Apache's development version."),
+            .Means("With `true`, the names of counters end in `_total`, as in the development version of Apache 3.10."),
     ];
 
     private static ServerConfig With(ServerConfig config, HttpSettings http) => config with { Admin = config.Admin with { Http = http } };
