@@ -1,24 +1,24 @@
 #!/bin/bash
 # Compares the speed of Quoll with Apache ZooKeeper and with the floor. The servers of a part run at once, and get short
-# loads in random order. Prints the medians of all rounds, and of each round's ratios, as Markdown.
+# loads in random order. Each part starts its servers several times. Prints the medians and the ranges as Markdown.
 #   bench/applications.sh [options of lib.sh] [part...] [load...]
 # Parts, all by default:
 #   one     one server
 #   tls     one server with TLS 1.3. Needs openssl and its headers.
 #   three   three servers
+#   secure  three servers with TLS everywhere, and client certificates. Needs openssl and its headers.
 #   quorum  three Quoll servers with and without sslQuorum, and the latency of a lone write beside its floor
 #   events  2,000 persistent watchers at one follower, without and with TLS. Needs openssl and its headers.
-# Loads of the first three parts, all by default:
+# Loads of the first four parts, all by default:
 #   get set lock insert list-1000 herd list-20000 lone-write pipelined-get pipelined-set
 cd "$(dirname "$0")/.."
 . bench/lib.sh
 . bench/servers.sh
-rounds=5
 seconds=0.5
 sessions=500
 watchers=2000
 burst=100
-all_parts=(one tls three quorum events)
+all_parts=(one tls three secure quorum events)
 # Each run leaves its znodes behind, so the largest list comes last.
 all_loads=(get set lock insert lone-write pipelined-get pipelined-set herd list-1000 list-20000)
 parse_arguments "${all_parts[*]} ${all_loads[*]}" "$@"
@@ -73,36 +73,39 @@ measure() { # the function that loads a kind, then the loads: runs them on $kind
 
 # ---- Tables ----
 
-share() { calc "$(paired "$@" rounds_per_s)"; } # kind kind load
+rate_ratio() { range_of_ratios "$1" "$2" "$3" rounds_per_s "${4:-%.1f}"; } # kind kind load [format]
 
 rate_table() {
   local kind what cells=()
   for kind in "${kinds[@]}"; do cells+=("$(name_of "$kind") /s" "µs CPU"); done
   if is_among apache "${kinds[@]}"; then cells+=("Quoll to Apache"); fi
   if is_among floor "${kinds[@]}"; then cells+=("share of the floor"); fi
-  heading "up to $sessions sessions" "${cells[@]}"
+  heading "up to $sessions sessions, $(count_of_starts)" "${cells[@]}"
   for what in "${loads[@]}"; do
     cells=()
     for kind in "${kinds[@]}"; do
       cells+=("$(rate "$kind" "$what")" "$(calc "$(of "$kind" "$what" server_cpu_us_per_round)")")
     done
-    if is_among apache "${kinds[@]}"; then cells+=("$(ratio quoll apache "$what" rounds_per_s)"); fi
-    if is_among floor "${kinds[@]}"; then cells+=("$(share quoll floor "$what")"); fi
+    if is_among apache "${kinds[@]}"; then cells+=("$(rate_ratio quoll apache "$what")"); fi
+    if is_among floor "${kinds[@]}"; then cells+=("$(rate_ratio quoll floor "$what")"); fi
     row "${what/-/ }" "${cells[@]}"
   done
 }
 
 quorum_tables() {
   local kind what
-  heading "writes on three Quoll servers" "plain /s" 'with `sslQuorum` /s' "share of the plain rate"
+  heading "writes on three Quoll servers, $(count_of_starts)" "plain /s" 'with `sslQuorum` /s' \
+    "share of the plain rate"
   for what in set-500 set-30; do
-    row "${what#set-} sessions" "$(rate quoll "$what")" "$(rate secure "$what")" "$(share secure quoll "$what")"
+    row "${what#set-} sessions" "$(rate quoll "$what")" "$(rate secure "$what")" \
+      "$(rate_ratio secure quoll "$what" %.2f)"
   done
   echo
-  heading "a lone write at the leader" "median, µs" "p99, µs" "median to the floor's"
+  heading "a lone write at the leader" "median, µs" "p99, µs" "median to the floor's" "to plain Quoll's"
   for kind in "${kinds[@]}"; do
     row "$(name_of "$kind")" "$(of "$kind" lone-write p50_us)" "$(of "$kind" lone-write p99_us)" \
-      "$(ratio "$kind" floor lone-write p50_us)"
+      "$(range_of_ratios "$kind" floor lone-write p50_us %.2f)" \
+      "$(range_of_ratios "$kind" quoll lone-write p50_us %.2f)"
   done
 }
 
@@ -110,52 +113,48 @@ events_table() {
   local kind what cells=()
   for kind in "${kinds[@]}"; do cells+=("$(name_of "$kind"), events/s"); done
   if is_among apache "${kinds[@]}"; then cells+=("Quoll to Apache"); fi
-  heading "$watchers watchers" "${cells[@]}" "share of the floor"
+  heading "$watchers watchers, $(count_of_starts)" "${cells[@]}" "share of the floor"
   for what in events-{plain,tls}-{100,10000}; do
     cells=()
     for kind in "${kinds[@]}"; do
       cells+=("$(calc "$(of "$kind" "$what" rounds_per_s) * $burst * $watchers" %.0f)")
     done
-    if is_among apache "${kinds[@]}"; then cells+=("$(ratio quoll apache "$what" rounds_per_s)"); fi
+    if is_among apache "${kinds[@]}"; then cells+=("$(rate_ratio quoll apache "$what")"); fi
     row "values of ${what##*-} bytes$([[ $what != *-tls-* ]] || echo ", TLS")" "${cells[@]}" \
-      "$(share quoll floor "$what")"
+      "$(rate_ratio quoll floor "$what")"
   done
 }
 
-# ---- Parts ----
+# ---- Parts. Each function measures one start. ----
 
 one_part() {
-  local kind kinds=(floor "${kinds[@]}")
+  local kind
   for kind in "${kinds[@]}"; do start "$kind"; done
   measure load "${loads[@]}"
-  publish_output applications rate_table
 }
 
-# Each run opens its own sessions. With more of them, or with client certificates, the handshakes would take longer than
-# the loads.
 tls_part() {
-  local kind sessions=100
-  compile zkload bench/load/*.c -DWITH_TLS -lssl -lcrypto
-  compile floor bench/floor/*.c -DWITH_TLS -lssl -lcrypto
-  make_certificates
-  for kind in "${kinds[@]}"; do start_with_tls "$kind" ssl.clientAuth=none; done
+  local kind
+  for kind in "${products[@]}"; do start_with_tls "$kind" ssl.clientAuth=none; done
   start_floor floor -T "$work/server.pem"
   secure_port[floor]=${port[floor]}
-  local kinds=(floor "${kinds[@]}")
   measure load_with_tls "${loads[@]}"
-  publish_output applications-tls rate_table
 }
 
 three_part() {
   local kind
   for kind in "${kinds[@]}"; do begin_all "$kind"; done
   measure load_all "${loads[@]}"
-  publish_output applications-three rate_table
+}
+
+secure_part() {
+  local kind
+  for kind in "${kinds[@]}"; do begin_all_secure "$kind"; done
+  measure load_all_secure "${loads[@]}"
 }
 
 quorum_part() {
   local kinds=(quoll secure)
-  make_certificates
   begin_all quoll
   begin_all secure "${quorum_tls[@]}"
   start_floor floor-3 -i
@@ -164,37 +163,44 @@ quorum_part() {
   measure load_all set-500 set-30
   kinds=(floor quoll secure)
   measure load_all lone-write
-  publish_output quorum quorum_tables
 }
 
 events_part() {
-  local kind i tls='' watchers=$watchers
-  [ -z "$quick" ] || watchers=50
-  compile zkload bench/load/*.c -DWITH_TLS -lssl -lcrypto
-  compile floor bench/floor/*.c -DWITH_TLS -lssl -lcrypto
-  make_certificates
-  for kind in "${kinds[@]}"; do
-    configure_all "$kind" ssl.clientAuth=none
-    for i in "${servers[@]}"; do
-      configure_tls "$kind-$i"
-      launch "$kind-$i"
-    done
-    await_all "$kind"
-  done
-  local kinds=(floor "${kinds[@]}")
+  local kind tls=''
+  for kind in "${products[@]}"; do begin_all_with_tls "$kind" ssl.clientAuth=none; done
   start_floor floor
   measure load_follower events-plain-{100,10000}
   end_one floor
   start_floor floor -T "$work/server.pem"
   secure_port[floor]=${port[floor]} tls=1
   measure load_follower events-tls-{100,10000}
-  publish_output events events_table
+}
+
+run_part() { # part, the name of its table, the function that prints it, then the kinds
+  local kinds=("${@:4}")
+  for_each_start "$1_part"
+  publish_output "$2" "$3"
+  rm "$work"/*.lines
 }
 
 build_all
+products=("${kinds[@]}")
+[ -z "$quick" ] || watchers=50
+if [[ ${parts[*]} =~ tls|secure|quorum|events ]]; then make_certificates; fi
+if [[ ${parts[*]} =~ tls|secure|events ]]; then
+  compile zkload bench/load/*.c -DWITH_TLS -lssl -lcrypto
+  compile floor bench/floor/*.c -DWITH_TLS -lssl -lcrypto
+fi
+
+# Each run opens its own sessions. With more than 100 of them, TLS handshakes would take longer than the loads.
 for part in "${parts[@]}"; do
   say "$part"
-  "${part}_part"
-  for server in "${!pid[@]}"; do end_one "$server"; done
-  rm "$work"/*.lines
+  case $part in
+    one) run_part one applications rate_table floor "${products[@]}" ;;
+    tls) sessions=100 run_part tls applications-tls rate_table floor "${products[@]}" ;;
+    three) run_part three applications-three rate_table "${products[@]}" ;;
+    secure) sessions=100 run_part secure applications-secure rate_table "${products[@]}" ;;
+    quorum) run_part quorum quorum quorum_tables floor quoll secure ;;
+    events) run_part events events events_table floor "${products[@]}" ;;
+  esac
 done

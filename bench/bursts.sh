@@ -3,6 +3,7 @@
 . bench/lib.sh
 . bench/servers.sh
 kinds=(quoll)
+no_snapshots=snapCount=1000000000
 all_loads=(get set create lock insert pipelined-get pipelined-set lone-get tls-get)
 
 # Sets ${loads[@]}, and $baseline to the program that follows --against.
@@ -34,7 +35,7 @@ prepare_bursts() {
 # Each load needs a new server, because the garbage of an earlier load would be collected during this one.
 start_for() { # load server program [setting...]
   local quoll=$3
-  configure "$2" snapCount=1000000000 "${@:4}"
+  configure "$2" "$no_snapshots" "${@:4}"
   if [[ $1 == tls-* ]]; then
     configure_tls "$2"
     echo ssl.clientAuth=none >> "$work/$2/zoo.cfg"
@@ -56,9 +57,11 @@ send_bursts() { # load, then options and servers for zkpair
   case $1 in
     pipelined-*) shape=(-c 50 -w 20 -n 3) ;;
     insert) shape=(-c 500 -n 2) ;;
-    lone-*) shape=(-c 1 -n 100) ;;
+    *lone-*) shape=(-c 1 -n 100) ;;
     tls-*) shape=(-c 20 -n 30 -T) ;;
+    three-* | quorum-*) shape=(-c 30 -n 30) ;;
+    secure-*) shape=(-c 99 -n 12 -C "$work/client.pem") ;;
     *) shape=(-c 500 -n 3) ;;
   esac
-  timeout --foreground --verbose $((300 + rounds)) "$work/bin/zkpair" "${shape[@]}" -r "$rounds" "${1#*-}" "${@:2}"
+  timeout --foreground --verbose $((300 + rounds)) "$work/bin/zkpair" "${shape[@]}" -r "$rounds" "${1##*-}" "${@:2}"
 }

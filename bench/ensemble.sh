@@ -2,7 +2,7 @@
 # Compares how ensembles of Quoll and of Apache ZooKeeper handle the loss of a server. Prints Markdown.
 #   bench/ensemble.sh [options of lib.sh] [part...]
 # Parts, the first two by default:
-#   disturbance      the effect of each fault on Curator applications
+#   disturbance      the effect of each fault on Curator applications, once for each of --starts
 #   large            failover and rejoining with a million znodes
 #   disturbance-tls  disturbance with TLS, local sessions and an observer
 #   steady           needless elections of Quoll in an hour of full load and stalling disks
@@ -72,29 +72,32 @@ runs() { if [ "$rounds" = 1 ]; then echo "one run"; else echo "medians of $round
 side_by_side() { # event field
   local kind
   for kind in "${kinds[@]}"; do
-    if [ -e "$work/$kind.$1.lines" ]; then of "$kind" "$@"; else echo -; fi
-  done | xargs | sed 's, , / ,'
+    if [ -e "$work/$kind.$1.lines" ]; then range_of "$kind" "$@"; else echo -; fi
+  done | paste -sd/ | sed 's,/, / ,'
 }
 
 # One ensemble of each kind suffers all events, so that only a restarted JVM needs another long warm-up.
-disturbance() { # [tls]
-  local event kind name cells title="${kinds[*]^}" servers=(1 2 3 ${1:+4})
-  local events=("no fault" "leader frozen" "leader killed" "leader stopped" handover)
-  [[ -z $quick || $# = 0 ]] || events=("leader killed")
-  make_certificates
+disturb_each_kind() { # [tls]
+  local event kind
   for kind in "${kinds[@]}"; do
     if [ $# = 0 ]; then begin_all "$kind" skipACL=yes; else begin_with_tls "$kind"; fi
     for event in "${events[@]}"; do
       [ "$kind $event" != "apache handover" ] || continue
-      for _ in $(seq "$rounds"); do
-        warm_up_all "$kind" "$event"
-        disturb "$kind" "$event" "$@"
-      done
+      warm_up_all "$kind" "$event"
+      disturb "$kind" "$event" "$@"
     done
     end_all "$kind"
   done
-  heading "${title/ / \/ }, $(runs)" "applications deposed" "their failed writes" "their longest write, ms" \
-    "disturbed server: changes made, but not answered"
+}
+
+disturbance() { # [tls]
+  local event name cells title="${kinds[*]^}" servers=(1 2 3 ${1:+4})
+  local events=("no fault" "leader frozen" "leader killed" "leader stopped" handover)
+  [[ -z $quick || $# = 0 ]] || events=("leader killed")
+  make_certificates
+  for_each_start disturb_each_kind "$@"
+  heading "${title/ / \/ }, $(count_of_starts)" "applications deposed" "their failed writes" \
+    "their longest write, ms" "disturbed server: changes made, but not answered"
   for event in "${events[@]}"; do
     cells=()
     for name in deposed failed longest_ms unanswered; do cells+=("$(side_by_side "$event" "$name")"); done

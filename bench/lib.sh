@@ -2,12 +2,14 @@
 # Source it in the repository's root. If QUOLL names a program, the scripts measure it and do not build Quoll.
 # A kind is floor, apache, quoll, secure (Quoll with sslQuorum), or embedded (Quoll inside an application). Apache's
 # server is the 3.9 that APACHE_39_CLASSPATH names, with Netty, or else Debian's package.
+# The kinds baseline, control and current are the builds of Quoll that pairs.sh compares.
 # A server has the name of its kind; in an ensemble, its number follows, as in quoll-2.
 #
 # Options of the scripts:
 #   --write      puts the tables into their page
 #   --no-apache  leaves out Apache's server, and so the warm-up
 #   --rounds N   the runs of which a table shows the median
+#   --starts N   the separate starts of the servers, for the tables that show a range
 #   --seconds N  the length of a run, in applications.sh, clients.sh and console.sh
 #   --warm-up N  the seconds for the JVMs' warm-up for one table; see warmup.sh
 #   --quick      checks that a script works: all its parts, one round, hardly any warm-up, and small sizes
@@ -20,6 +22,8 @@ page=docs/internals/benchmarks.md
 write=
 quick=
 rounds=3
+starts=3
+start_number=1
 kinds=(apache quoll)
 named=()
 # The warm-up watches the compilers' threads, so they must not end.
@@ -50,8 +54,9 @@ parse_arguments() { # the names that the script knows, then its arguments: sets 
     case $1 in
       --write) write=1 ;;
       --no-apache) kinds=(quoll) ;;
-      --quick) quick=1 rounds=1 seconds=0.2 warm_up_limit=1 ;;
+      --quick) quick=1 rounds=1 starts=1 seconds=0.2 warm_up_limit=1 ;;
       --rounds) [[ ${2:-} =~ ^[1-9][0-9]*$ ]] || refuse "$1 takes a positive integer"; rounds=$2; shift ;;
+      --starts) [[ ${2:-} =~ ^[1-9][0-9]*$ ]] || refuse "$1 takes a positive integer"; starts=$2; shift ;;
       --seconds) [[ ${2:-} =~ ^[0-9]*\.?[0-9]+$ ]] || refuse "$1 takes a number"; seconds=$2; shift ;;
       --warm-up) [[ ${2:-} =~ ^(0|[1-9][0-9]*)$ ]] || refuse "$1 takes whole seconds"; warm_up_limit=$2; shift ;;
       *) is_among "$1" "$known" || refuse "no such option or part: $1"; named+=("$1") ;;
@@ -120,7 +125,8 @@ name_of() { case $1 in floor) echo floor ;; secure) echo 'Quoll with `sslQuorum`
 
 configure() { # server [setting...]: sets ${port[..]}
   local home=$work/$1 kind=${1%-*} number=0
-  local -A first_port=([floor]=29100 [apache]=29200 [secure]=29400 [quoll]=29600 [embedded]=29800)
+  local -A first_port=([floor]=29100 [apache]=29200 [secure]=29400 [quoll]=29600 [embedded]=29800
+    [baseline]=29450 [control]=29500 [current]=29550)
   [ "$1" = "$kind" ] || number=${1#*-}
   port[$1]=$((first_port[$kind] + number))
   mkdir -p "$home"
@@ -137,7 +143,7 @@ launch() { # a configured server, then options for a floor or an application: se
   local home=$work/$1 kind=${1%-*} command
   case $kind in
     floor) command=("$work/bin/floor" -s 100 -d "${@:2}" "${port[$1]}" "$home/log") ;;
-    quoll | secure) command=("$quoll" serve "$home/zoo.cfg") ;;
+    quoll | secure | baseline | control | current) command=("$quoll" serve "$home/zoo.cfg") ;;
     embedded)
       command=("${QUOLL_EMBEDDED_HOST:-artifacts/bin/Quoll.EmbeddedHost/release/Quoll.EmbeddedHost}" "${@:2}"
         "--Quoll:file=$home/zoo.cfg" "--urls=http://unix:$home/app.sock" "--contentRoot=$work/bin") ;;
@@ -172,6 +178,27 @@ stop() {
 }
 
 forget() { rm -rf "${work:?}/$1"; }
+
+kill_one() { # server
+  { kill -9 "${pid[$1]}" && wait "${pid[$1]}"; } 2> /dev/null || true
+  unset "pid[$1]"
+}
+
+end_one() { # server
+  kill_one "$1"
+  forget "$1"
+}
+
+# Runs a command that starts servers and measures them, once for each start. Two processes of the same program can
+# differ in speed for their whole life, so more rounds on the same servers would hide a part of the noise.
+for_each_start() { # command...
+  local start_number server
+  for start_number in $(seq "$starts"); do
+    say "start $start_number of $starts"
+    "$@"
+    for server in "${!pid[@]}"; do end_one "$server"; done
+  done
+}
 
 load() { # kind, then the load
   local kind=$1
@@ -212,13 +239,34 @@ calc() { awk "BEGIN { printf \"${2:-%.1f}\", $1 }" | require_figure "the value o
 
 rate() { calc "$(of "$1" "$2" rounds_per_s)" %.0f; } # kind load
 
-# The median of the rounds' ratios. A slow period of the machine affects both servers of a round alike.
-paired() { # kind kind load field
+# Prints the ratio of each round. A slow period of the machine affects both servers of a round alike.
+ratios() { # kind kind load field
   paste <(field "$(cat "$work/$1.$3.lines")" "$4") <(field "$(cat "$work/$2.$3.lines")" "$4") |
-    awk '{ printf "%f\n", $1 / $2 }' | median
+    awk '{ printf "%f\n", $1 / $2 }'
 }
 
+paired() { ratios "$@" | median; } # kind kind load field
+
 ratio() { calc "$(paired "$@")" "%.1f ×"; } # kind kind load field
+
+# Prints the median of the numbers on standard input, and their range if they differ, as in "2.4 (2.1 to 2.5)".
+with_range() { # [format [divisor]]
+  sort -n | awk -v format="${1:-%.0f}" -v divisor="${2:-1}" '
+    { v[NR] = sprintf(format, $1 / divisor) }
+    END { print v[int((NR + 1) / 2)] (v[1] == v[NR] ? "" : " (" v[1] " to " v[NR] ")") }' | require_figure "a range"
+}
+
+range_of() { field "$(cat "$work/$1.$2.lines")" "$3" | with_range "${@:4}"; } # as for "of", then as for with_range
+
+# Each start counts with the median of its rounds' ratios.
+range_of_ratios() { # kind kind load field [format]
+  local of_start
+  ratios "$@" | xargs -n "$rounds" | while read -r of_start; do
+    median <<< "${of_start// /$'\n'}"
+  done | with_range "${5:-%.1f}"
+}
+
+count_of_starts() { if [ "$starts" = 1 ]; then echo "one start"; else echo "$starts starts"; fi; }
 
 holds() { awk "BEGIN { exit !($1) }"; }
 

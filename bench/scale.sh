@@ -14,9 +14,9 @@ heap_mb_for_watches=256
 
 with_heap() { if [ "$1" = apache ]; then echo "Apache, heap of $2 MB"; else name_of "$1"; fi; } # kind megabytes
 
-time_starts() { # kind name [path that must be read]
+time_starts() { # kind name
   for _ in $(seq "$rounds"); do
-    start "$1" "${3:-/}"
+    start "$1"
     note "$1" "$2" <<< "ms=$ready rss_kb=$resident"
     stop "$1"
   done
@@ -32,18 +32,25 @@ empty() {
   done
 }
 
+fill_and_restart() { # kind znodes heap_mb
+  local last line
+  printf -v last /fill/d0999/n%08d $(($2 - 1))
+  HEAP=${3}m start "$1"
+  line=$(fill "$1" "$2")
+  stop "$1"
+  # A small heap would slow down the start.
+  HEAP=$((3 * $3))m start "$1" "$last"
+  note "$1" "$2" <<< "ms=$ready rss_kb=$(field "$line" rss_kb)"
+}
+
 znodes() { # millions
-  local kind last line count=$(($1 * million)) heap_mb=$(($1 * heap_mb_for_znodes))
-  printf -v last /fill/d0999/n%08d $((count - 1))
-  heading "$count znodes of 100 B in 1,000 parents" "resident after the load" "start to first answer"
+  local kind count=$(($1 * million)) heap_mb=$(($1 * heap_mb_for_znodes))
+  heading "$count znodes of 100 B in 1,000 parents, $(count_of_starts)" "resident after the load, MB" \
+    "restart to first answer, s"
   for kind in "${kinds[@]}"; do
-    HEAP=${heap_mb}m start "$kind"
-    line=$(fill "$kind" "$count")
-    stop "$kind"
-    # A small heap would slow down the start.
-    HEAP=$((3 * heap_mb))m time_starts "$kind" "$count" "$last"
-    row "$(with_heap "$kind" "$heap_mb")" "$(megabytes "$(field "$line" rss_kb)")" \
-      "$(calc "$(of "$kind" "$count" ms) / 1000") s"
+    for_each_start fill_and_restart "$kind" "$count" "$heap_mb"
+    row "$(with_heap "$kind" "$heap_mb")" "$(range_of "$kind" "$count" rss_kb %.0f 1024)" \
+      "$(range_of "$kind" "$count" ms %.1f 1000)"
   done
 }
 

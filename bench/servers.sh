@@ -32,16 +32,6 @@ start_floor() { # server option...
   done
 }
 
-kill_one() { # server
-  { kill -9 "${pid[$1]}" && wait "${pid[$1]}"; } 2> /dev/null || true
-  unset "pid[$1]"
-}
-
-end_one() { # server
-  kill_one "$1"
-  forget "$1"
-}
-
 # ---- Ensembles. The first argument is a kind. ----
 
 configure_all() { # kind [setting...]
@@ -76,10 +66,15 @@ ports_of() { echo "${port[$1-1]},${port[$1-2]},${port[$1-3]}"; }
 addresses_of() { ports_of "$1" | sed 's/[0-9]\+/127.0.0.1:&/g'; }
 
 # The first session goes to the leader, so that a lone session takes the same route in each ensemble.
-load_all() { # kind, then the load
-  local leader=1 i addresses=
+leader_first() { # kind: prints the names of its servers
+  local leader=1 i
   [ "$1" = floor ] || leader=$(leader_of "$1")
-  for i in 0 1 2; do addresses+=,127.0.0.1:${port[$1-$(((${leader:?no server leads} - 1 + i) % 3 + 1))]}; done
+  for i in 0 1 2; do echo "$1-$(((${leader:?no server leads} - 1 + i) % 3 + 1))"; done
+}
+
+load_all() { # kind, then the load
+  local server addresses=
+  for server in $(leader_first "$1"); do addresses+=,127.0.0.1:${port[$server]}; done
   "$work/bin/zkload" -h "${addresses#,}" -P "$(pids_of "$1")" "${@:2}"
 }
 
@@ -108,7 +103,7 @@ configure_tls() { # a configured server: sets ${secure_port[..]}
     "ssl.keyStore.location=$work/server.pem" "ssl.trustStore.location=$work/ca.pem" \
     serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory >> "$work/$1/zoo.cfg"
   # Quoll has this suite without the key, and the key would make its handshakes slower.
-  [[ $1 == quoll* ]] || echo ssl.ciphersuites=TLS_AES_128_GCM_SHA256 >> "$work/$1/zoo.cfg"
+  [[ $1 != apache* ]] || echo ssl.ciphersuites=TLS_AES_128_GCM_SHA256 >> "$work/$1/zoo.cfg"
 }
 
 start_with_tls() { # kind [setting...]
@@ -116,4 +111,26 @@ start_with_tls() { # kind [setting...]
   configure_tls "$1"
   launch "$1"
   await_mode "$1" standalone
+}
+
+begin_all_with_tls() { # kind [setting...]
+  local i
+  configure_all "$@"
+  for i in "${servers[@]}"; do
+    configure_tls "$1-$i"
+    launch "$1-$i"
+  done
+  await_all "$1"
+}
+
+# The ensemble has mutual TLS for clients and between the servers, like one from "quoll init".
+begin_all_secure() { begin_all_with_tls "$@" ssl.{,quorum.}clientAuth=need "${quorum_tls[@]}"; } # kind [setting...]
+
+secure_addresses_of() { # kind
+  local server
+  for server in $(leader_first "$1"); do echo "127.0.0.1:${secure_port[$server]}"; done | paste -sd,
+}
+
+load_all_secure() { # kind, then the load
+  "$work/bin/zkload" -h "$(secure_addresses_of "$1")" -P "$(pids_of "$1")" -C "$work/client.pem" "${@:2}"
 }

@@ -1,5 +1,5 @@
 # Warms up JVMs, which compile their code while they run. lib.sh sources this file.
-warm_up_limit=150   # seconds for all loads of a table; 0 turns the warm-up off
+warm_up_limit=150   # seconds for all loads of a table, at each start; 0 turns the warm-up off
 warm_up_spent=0
 not_level=()
 
@@ -33,7 +33,7 @@ repeat_until_level() { # deadline title pid,... command...
 # A load may take half of the remaining time, so that one which never becomes level leaves some for the others.
 # The last loads have code of their own to compile, so each may take a twentieth of the limit even if none remains.
 warm_up() { # title pid,... command...
-  local since=$SECONDS half=$(((warm_up_limit - warm_up_spent + 1) / 2)) least=$((warm_up_limit / 20))
+  local since=$SECONDS half=$(((start_number * warm_up_limit - warm_up_spent + 1) / 2)) least=$((warm_up_limit / 20))
   repeat_until_level $((since + (half > least ? half : least))) "$@"
   warm_up_spent=$((warm_up_spent + SECONDS - since))
 }
@@ -44,7 +44,7 @@ report_warm_up() {
     echo "_The JVMs were not warmed up, which favours Quoll._"
   elif [ ${#not_level[@]} -gt 0 ]; then
     echo "_The JVMs' warm-up of $warm_up_spent s ended before their CPU time was level, which favours Quoll, in:" \
-      "$(printf '%s\n' "${not_level[@]}" | uniq | paste -sd, | sed 's/,/, /g')._"
+      "$(printf '%s\n' "${not_level[@]}" | sort -u | paste -sd, | sed 's/,/, /g')._"
   elif [ "$warm_up_spent" -gt 0 ]; then
     echo "_The JVMs were warmed up for $warm_up_spent s, until their CPU time per request was level._"
   fi

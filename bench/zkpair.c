@@ -13,7 +13,8 @@
 #include <unistd.h>
 
 static const char usage[] =
-    "usage: zkpair [options] get|set|create|lock|insert PID@ADDRESS:PORT...\n"
+    "usage: zkpair [options] get|set|create|lock|insert SERVER...\n"
+    "A server is PID@ADDRESS:PORT. For an ensemble, join its members with commas; the sessions go to them in turn.\n"
     "Prints a line of key=value pairs for each server, with the medians of its bursts, and of their ratios to the\n"
     "first server's burst in the same round. The servers must be empty. Exits with 2 if a request fails.\n"
     "\n"
@@ -22,11 +23,12 @@ static const char usage[] =
     "  -n STEPS      in a burst, each session sends this many times the requests of -w (3)\n"
     "  -r ROUNDS     the measured bursts for each server (100)\n"
     "  -T            uses TLS 1.3 without a client certificate, and trusts any server\n"
+    "  -C FILE       the same with the key and the client certificate in this PEM file\n"
     "  -L            stops the server while a step is sent, so that its batches do not depend on the machine's speed\n"
     "  -x COMMAND    runs this before the first round and after the last\n";
 
 enum { KEY_COUNT = 1000, DATA_SIZE = 100, PATH_SIZE = 64, WARM_UP_BURSTS = 2, SESSIONS_AT_A_TIME = 25 };
-enum { SESSION_TIMEOUT_MS = 600000, PATIENCE_MS = 30000, EVENTS_AT_A_TIME = 256 };
+enum { SESSION_TIMEOUT_MS = 600000, PATIENCE_MS = 30000, EVENTS_AT_A_TIME = 256, MAX_MEMBERS = 9 };
 enum { LOCK_CREATE, LOCK_LIST, LOCK_DELETE, LOCK_STAGES };
 
 typedef enum { GETS, SETS, CREATES, LOCKS, INSERTS } Load;
@@ -41,7 +43,9 @@ typedef struct {
 } Session;
 
 typedef struct {
-    int pid;
+    int member_count;
+    int pids[MAX_MEMBERS];
+    struct sockaddr_in addresses[MAX_MEMBERS];
     int poller;
     Session *sessions;
     double *cpu_seconds; /* of each round */
@@ -154,17 +158,17 @@ static void fill_windows(Server *server) {
 }
 
 static void send_signal(const Server *server, int signal) {
-    if (kill(server->pid, signal) != 0)
-        fail_with_errno("cannot send a signal to the process %d", server->pid);
+    if (kill(server->pids[0], signal) != 0)
+        fail_with_errno("cannot send a signal to the process %d", server->pids[0]);
 }
 
 static void await_threads(const Server *server, char state) {
     double deadline = now() + PATIENCE_MS / 1000;
     do {
         if (now() > deadline)
-            fail("the threads of the process %d did not all reach the state %c", server->pid, state);
+            fail("the threads of the process %d did not all reach the state %c", server->pids[0], state);
         usleep(500);
-    } while (!are_all_threads_in_state(server->pid, state));
+    } while (!are_all_threads_in_state(server->pids[0], state));
 }
 
 static void run_step(Server *server) {
@@ -190,7 +194,7 @@ static void run_freely(Server *server) {
         struct epoll_event events[EVENTS_AT_A_TIME];
         int count = await_events(server->poller, events, EVENTS_AT_A_TIME, PATIENCE_MS);
         if (count == 0)
-            fail("the process %d does not answer", server->pid);
+            fail("the process %d does not answer", server->pids[0]);
         for (int i = 0; i < count; i++) {
             Session *session = events[i].data.ptr;
             receive_or_fail(&session->connection);
@@ -212,6 +216,13 @@ static void run_burst(Server *server) {
     }
 }
 
+static double cpu_seconds_of_members(const Server *server) {
+    double sum = 0;
+    for (int i = 0; i < server->member_count; i++)
+        sum += cpu_seconds_of(server->pids[i]);
+    return sum;
+}
+
 static void run_round(Server *servers, int count, int round) {
     Server *waiting[count];
     for (int i = 0; i < count; i++)
@@ -221,22 +232,24 @@ static void run_round(Server *servers, int count, int round) {
         Server *server = waiting[chosen];
         waiting[chosen] = waiting[--count];
 
-        double cpu_before = cpu_seconds_of(server->pid);
+        double cpu_before = cpu_seconds_of_members(server);
         double began = now();
         run_burst(server);
         server->seconds[round] = now() - began;
         usleep(200); /* The CPU clock of a thread that is still running is up to a tick behind. */
-        server->cpu_seconds[round] = cpu_seconds_of(server->pid) - cpu_before;
+        server->cpu_seconds[round] = cpu_seconds_of_members(server) - cpu_before;
     }
 }
 
 /* ---- Preparation and results ---- */
 
-static void open_sessions(Server *server, struct sockaddr_in address) {
+static void open_sessions(Server *server) {
     int requested = 0;
     for (int i = 0; i < options.session_count; i++) {
-        for (; requested < options.session_count && requested < i + SESSIONS_AT_A_TIME; requested++)
-            request_session(&server->sessions[requested].connection, &address, SESSION_TIMEOUT_MS);
+        for (; requested < options.session_count && requested < i + SESSIONS_AT_A_TIME; requested++) {
+            const struct sockaddr_in *address = &server->addresses[requested % server->member_count];
+            request_session(&server->sessions[requested].connection, address, SESSION_TIMEOUT_MS);
+        }
         Session *session = &server->sessions[i];
         session->number = i;
         await_session(&session->connection);
@@ -258,16 +271,38 @@ static _Noreturn void fail_with_usage(void) {
     exit(2);
 }
 
+static void parse_members(Server *server, char *list) {
+    while (list != NULL) {
+        char *member = strsep(&list, ",");
+        int pid = parse_integer(strsep(&member, "@"), 2, INT_MAX);
+        if (member == NULL || server->member_count == MAX_MEMBERS)
+            fail_with_usage();
+        server->pids[server->member_count] = pid;
+        server->addresses[server->member_count++] = parse_address(member);
+    }
+    if (options.is_in_lockstep && server->member_count > 1)
+        fail("-L cannot stop an ensemble");
+}
+
+/* The other members may not have the keys yet. The first sessions are on one member each. */
+static void sync_members(Server *server) {
+    for (int i = 1; i < server->member_count && i < options.session_count; i++) {
+        Connection *connection = &server->sessions[i].connection;
+        add_sync(connection, "/pair");
+        flush_or_fail(connection);
+        check_reply(await_frame(connection));
+    }
+}
+
 static void prepare_server(Server *server, char *argument) {
-    server->pid = parse_integer(strsep(&argument, "@"), 2, INT_MAX);
-    if (argument == NULL)
-        fail_with_usage();
+    parse_members(server, argument);
     server->poller = create_poller();
     server->sessions = allocate(options.session_count, sizeof(Session));
     server->cpu_seconds = allocate(options.rounds, sizeof(double));
     server->seconds = allocate(options.rounds, sizeof(double));
-    open_sessions(server, parse_address(argument));
+    open_sessions(server);
     create_keys(&server->sessions[0].connection);
+    sync_members(server);
     for (int i = 0; i < WARM_UP_BURSTS; i++)
         run_burst(server);
 }
@@ -321,6 +356,9 @@ static void parse_option(int letter, const char *value) {
     case 'T':
         enable_tls();
         break;
+    case 'C':
+        enable_tls_with_certificate(value);
+        break;
     case 'L':
         options.is_in_lockstep = true;
         break;
@@ -334,7 +372,7 @@ static void parse_option(int letter, const char *value) {
 
 int main(int argument_count, char **arguments) {
     int letter;
-    while ((letter = getopt(argument_count, arguments, "c:w:n:r:TLx:")) != -1)
+    while ((letter = getopt(argument_count, arguments, "c:w:n:r:C:TLx:")) != -1)
         parse_option(letter, optarg);
     int count = argument_count - optind - 1;
     if (count < 1)

@@ -109,12 +109,6 @@ const uint8_t *await_frame(Connection *connection) {
 
 /* ---- Requests ---- */
 
-static void put_string(Buffer *output, const char *text) {
-    size_t length = strlen(text);
-    put_int(output, length);
-    memcpy(extend(output, length), text, length);
-}
-
 static void put_create(Buffer *output, const char *path, int data_size, enum CreateMode mode) {
     put_string(output, path);
     put_filler(output, data_size);

@@ -24,7 +24,7 @@ enum Operation {
 
 enum CreateMode { PERSISTENT = 0, EPHEMERAL = 1, EPHEMERAL_SEQUENTIAL = 3 };
 enum { WATCH_EVENT_XID = -1, PING_XID = -2 };
-enum { NO_NODE = -101, NODE_EXISTS = -110 };
+enum { NO_NODE = -101, NODE_EXISTS = -110, SESSION_EXPIRED = -112 };
 enum { INT_SIZE = 4, PASSWORD_SIZE = 16, STAT_SIZE = 68 };
 
 /* A request begins with its xid and operation; a reply with its xid, zxid and error. */
@@ -70,6 +70,16 @@ static inline void put_bool(Buffer *buffer, bool value) {
 
 static inline void put_zeros(Buffer *buffer, size_t count) {
     memset(extend(buffer, count), 0, count);
+}
+
+static inline void put_bytes(Buffer *buffer, const void *bytes, size_t count) {
+    memcpy(extend(buffer, count), bytes, count);
+}
+
+static inline void put_string(Buffer *buffer, const char *text) {
+    size_t length = strlen(text);
+    put_int(buffer, length);
+    put_bytes(buffer, text, length);
 }
 
 /* Puts a string or data field whose content does not matter. */

@@ -37,23 +37,34 @@ void enable_tls(void) {
     signal(SIGPIPE, SIG_IGN); /* OpenSSL sends without MSG_NOSIGNAL. */
 }
 
-void enable_server_tls(const char *path) {
+void enable_tls_with_certificate(const char *path) {
     enable_tls();
-    encrypted = BIO_new(BIO_s_mem());
-    if (encrypted == NULL)
-        fail_with_tls_error("cannot set up TLS");
     if (SSL_CTX_use_certificate_chain_file(context, path) != 1)
         fail_with_tls_error("cannot read the certificate");
     if (SSL_CTX_use_PrivateKey_file(context, path, SSL_FILETYPE_PEM) != 1)
         fail_with_tls_error("cannot read the key");
 }
 
-void begin_tls(Connection *connection) {
-    if (context == NULL)
-        return;
-    connection->tls = SSL_new(context);
-    if (connection->tls == NULL || SSL_set_fd(connection->tls, connection->socket) != 1)
+void enable_server_tls(const char *path) {
+    enable_tls_with_certificate(path);
+    encrypted = BIO_new(BIO_s_mem());
+    if (encrypted == NULL)
         fail_with_tls_error("cannot set up TLS");
+}
+
+SSL *create_tls(int socket) {
+    if (context == NULL)
+        return NULL;
+    SSL *tls = SSL_new(context);
+    if (tls == NULL || SSL_set_fd(tls, socket) != 1)
+        fail_with_tls_error("cannot set up TLS");
+    return tls;
+}
+
+void begin_tls(Connection *connection) {
+    connection->tls = create_tls(connection->socket);
+    if (connection->tls == NULL)
+        return;
     int result = encrypted != NULL ? SSL_accept(connection->tls) : SSL_connect(connection->tls);
     if (result != 1)
         fail_with_tls_error("the TLS handshake failed");
@@ -118,9 +129,13 @@ void enable_tls(void) {
     fail("TLS needs a program that is compiled with -DWITH_TLS");
 }
 
-void enable_server_tls(const char *path) {
+void enable_tls_with_certificate(const char *path) {
     (void)path;
     enable_tls();
+}
+
+void enable_server_tls(const char *path) {
+    enable_tls_with_certificate(path);
 }
 
 void begin_tls(Connection *connection) {

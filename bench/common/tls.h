@@ -7,8 +7,12 @@
 /* All later connections use TLS. They have no certificate, and do not verify the server. */
 void enable_tls(void);
 
-/* The same for a server. The PEM file has its key and its certificate. */
+/* The same with a certificate, for a client or a server. The PEM file has the key and the certificate. */
+void enable_tls_with_certificate(const char *path);
 void enable_server_tls(const char *path);
+
+/* For a caller that drives OpenSSL itself, on a socket that does not block. Returns NULL unless TLS is enabled. */
+struct ssl_st *create_tls(int socket);
 
 /* Both do nothing unless TLS is enabled. begin_tls needs a blocking socket, and exits if the handshake fails. */
 void begin_tls(Connection *connection);

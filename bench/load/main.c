@@ -20,6 +20,7 @@ static const char usage[] =
     "  -s BYTES      the data of a znode (1024)\n"
     "  -k KEYS       the znodes to read and change, or the parents to fill (1000)\n"
     "  -T            uses TLS 1.3 without a client certificate, and trusts any server\n"
+    "  -C FILE       the same with the key and the client certificate in this PEM file\n"
     "\n"
     "Pipelined loads:\n"
     "  mix           reads and changes random znodes (the default)\n"
@@ -124,6 +125,9 @@ static void parse_option(int letter, char *value) {
     case 'T':
         enable_tls();
         break;
+    case 'C':
+        enable_tls_with_certificate(value);
+        break;
     case 'w':
         options.window = parse_integer(value, 1, MAX_OUTSTANDING);
         break;
@@ -152,7 +156,7 @@ static void parse_option(int letter, char *value) {
 
 int main(int argument_count, char **arguments) {
     int letter;
-    while ((letter = getopt(argument_count, arguments, "h:o:P:c:t:s:k:Tw:r:n:g:p:R:m:")) != -1)
+    while ((letter = getopt(argument_count, arguments, "h:o:P:c:t:s:k:C:Tw:r:n:g:p:R:m:")) != -1)
         parse_option(letter, optarg);
     if (optind < argument_count || options.server_count == 0)
         fail_with_usage();
