@@ -56,7 +56,8 @@ internal static class Introduction
             return $"duplicate server id: it claims this server's id, {self}. Check myid on both servers";
 
         // The next epoch after the largest number would be negative: no server could ever lead again.
-        return epoch is >= 0 and < int.MaxValue ? null : $"server {info.ServerId} reports the invalid "
+        // Apache's server reports -1 if it has lost its disk and has db.autocreate=false. Its promise does not count.
+        return epoch is >= -1 and < int.MaxValue ? null : $"server {info.ServerId} reports the invalid "
             + $"accepted epoch {epoch}";
     }
 }

@@ -167,6 +167,37 @@ public sealed class WrongServerTests
         });
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_Apache_server_that_lost_its_disk_is_sent_everything_if_db_autocreate_is_off(bool observes)
+    {
+        var token = TestContext.Current.CancellationToken;
+        var third = observes ? ServerKind.Quoll : ServerKind.Apache;
+        var plan = new EnsemblePlan(ServerKind.Quoll, ServerKind.Quoll, third)
+        {
+            Observers = observes ? [ServerKind.Apache] : [],
+            Leader = 2,
+        };
+        await using var ensemble = await EnsembleRun.StartAsync(plan);
+        await ensemble.ExplainAsync(async () =>
+        {
+            using var session = await RawSession.OpenAsync(ensemble.Servers[1].EndPoint);
+            Assert.Equal(ErrorCode.Ok, (await session.CreateAsync("/before", "")).Error);
+            var wiped = ensemble.Servers[^1];
+            wiped.Kill();
+            Directory.Delete(wiped.VersionDirectory, recursive: true);
+            await File.AppendAllLinesAsync(wiped.ConfigFile, ["db.autocreate=false"], token);
+
+            wiped.Begin();
+
+            await ensemble.AgreeAsync();
+            using var rejoined = await RawSession.OpenAsync(wiped.EndPoint);
+            Assert.Equal(ErrorCode.Ok, (await rejoined.CreateAsync("/before/after", "")).Error);
+            await ensemble.AssertAllTheSameAsync();
+        });
+    }
+
     // Creates the directory of a server that first ran alone, and later in the seventh epoch of an ensemble.
     private static async Task PutForeignHistoryAsync(ServerProcess server)
     {

@@ -70,13 +70,26 @@ public sealed class StrangersTests
 
     [Theory]
     [InlineData(Greatest)]
-    [InlineData(-1)]
+    [InlineData(-2)]
     public void A_learner_with_an_impossible_epoch_is_refused(long promised)
     {
         using var server = Leads(out _);
         Assert.True(new ScriptedLearner(server, 2).Introduce(promised).Wire.Closed);
 
         new ScriptedLearner(server, 1).Introduce(1).Wire.Take(PacketType.LeaderInfo, Z.Of(2, 0));
+    }
+
+    [Fact]
+    public void An_Apache_server_without_data_is_admitted_but_does_not_help_to_begin_an_epoch()
+    {
+        using var server = Leads(out _);
+
+        var emptied = new ScriptedLearner(server, 2).Introduce(-1).Promise(new Quoll.Protocol.Zxid(-1), -1);
+
+        Assert.False(emptied.Wire.Closed);
+        Assert.Empty(emptied.Wire.Said);
+        var intact = new ScriptedLearner(server, 1).Introduce(1).Promise(Z.Of(1, 2), 1);
+        Assert.Contains(intact.Wire.Said, packet => packet.Type == PacketType.NewLeader);
     }
 
     [Fact]
