@@ -49,7 +49,7 @@ table() {
   step_row drop-map "drop the maps"
   step_row drop-replicated "drop the replicated tables"
   echo
-  echo "The opcodes that ClickHouse $(field "$(head -n 1 "$work/true.all.lines")" version) sent; 14/1 is 1 inside 14:"
+  echo "The opcodes that ClickHouse $(field "$(head -n 1 "$work/true.all.lines")" version) sent:"
   echo
   echo "- off: $(opcodes false)"
   echo "- on: $(opcodes true)"
