@@ -1,6 +1,7 @@
 #!/bin/bash
 # Takes thousands of clients on three servers through a killed leader and a rolling restart. Prints Markdown.
-# Exits with 1 if Quoll loses a session or an event, or has a needless election, in the part "plain".
+# Exits with 1 if a server crashes, or if Quoll loses a session or an event, or has a needless election. The part "tls"
+# overloads two cores, so its losses count only with --quick.
 # Needs openssl and its headers, and a limit of at least 20,000 open files.
 #   bench/fleet.sh [options of lib.sh] [part...]
 # Parts, both by default:
@@ -139,6 +140,9 @@ measure() { # kind
   # A session that the leader has overlooked expires only after its timeout and a tick.
   sleep $((quick ? 1 : timeout + 4))
   tell_generators check
+
+  # The clients of a crashed follower would move to the other servers, and nothing below would show the crash.
+  for i in "${servers[@]}"; do require_running "$1-$i"; done
   record "$1" stranded=0 "expired=$(total expired)" "incomplete=$(total unfinished)" \
     "elections=$((needless + $(epoch_of "${order[2]}") - epoch))" \
     "rolling_ms=$(printf '%s\n' "${outages[@]}" "$(field "$report" longest_outage_ms)" | largest)"
@@ -180,13 +184,16 @@ mkdir "$work/bin"
 compile zkload bench/load/*.c -DWITH_TLS -lssl -lcrypto
 compile zkfleet bench/fleet/*.c -DWITH_TLS -lssl -lcrypto
 make_certificates
+status=0
 for part in "${named[@]}"; do
   if [ "$part" = tls ]; then clients=10000 timeout=10 generators=1; else clients=30000 timeout=30 generators=3; fi
   [ -z "$quick" ] || clients=$((clients / 100))
   for kind in "${kinds[@]}"; do for_each_start measure "$kind"; done
   publish_output "fleet-$part" table
+  [[ $part == plain || -n $quick ]] || continue
+  if grep -E '(stranded|expired|incomplete|elections)=[^0]' "$work/quoll.$part.lines" >&2; then
+    echo "Quoll did not keep its fleet" >&2
+    status=1
+  fi
 done
-if grep -Es '(stranded|expired|incomplete|elections)=[^0]' "$work/quoll.plain.lines" >&2; then
-  echo "Quoll did not keep its fleet" >&2
-  exit 1
-fi
+exit "$status"

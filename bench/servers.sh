@@ -12,10 +12,12 @@ status_of() { # server name: a value from srvr, or nothing while the server does
   ask "$1" srvr 2> /dev/null | sed -n "s/^$2: //p" || true
 }
 
+require_running() { kill -0 "${pid[$1]}" 2> /dev/null || give_up_on "$1" "has ended"; } # server
+
 await_mode() { # server mode...: until it serves as one of these
   local deadline=$((SECONDS + 180))
   until [[ " ${*:2} " == *" $(status_of "$1" Mode) "* ]]; do
-    kill -0 "${pid[$1]}" 2> /dev/null || give_up_on "$1" "has ended"
+    require_running "$1"
     [ "$SECONDS" -lt "$deadline" ] || give_up_on "$1" "did not become ${*:2}"
     sleep 0.01
   done
@@ -26,7 +28,7 @@ start_floor() { # server option...
   configure "$1"
   launch "$@"
   until grep -qs ^listening "$work/$1/out"; do
-    kill -0 "${pid[$1]}" 2> /dev/null || give_up_on "$1" "has ended"
+    require_running "$1"
     [ "$SECONDS" -lt "$deadline" ] || give_up_on "$1" "did not start"
     sleep 0.05
   done
