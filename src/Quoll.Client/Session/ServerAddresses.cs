@@ -47,7 +47,8 @@ internal sealed record ServerAddresses(IReadOnlyList<ServerAddress> Servers, str
         if (slash > 0 && text.AsSpan(slash - 1).StartsWith("://") && !text.AsSpan(0, slash).EndsWith("::"))
         {
             throw new ArgumentException(
-                $"'{text}' is a URL. Remove '{text[..(slash + 2)]}', as in 'zk1:2181,zk2:2181/app'.");
+                $"'{text}' is a URL. Remove '{text[..(slash + 2)]}', and name each server by its host and port, "
+                + "as in 'zk1:2181,zk2:2181/app'.");
         }
 
         var root = slash < 0 ? "" : text[slash..].TrimEnd('/');

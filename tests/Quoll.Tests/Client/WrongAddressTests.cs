@@ -35,9 +35,12 @@ public sealed class WrongAddressTests : IDisposable
     public void Only_a_root_that_repeats_itself_after_a_server_is_a_mistake(string text, string? meant) =>
         Assert.Equal(meant, ServerAddresses.Parse(text).RepeatedRoot?.Split(' ')[^1]);
 
-    [Fact]
-    public void A_URL_is_named_as_such() => Assert.Contains(
-        "Remove 'zk://'", Assert.Throws<ArgumentException>(() => ServerAddresses.Parse("zk://host:2181/app")).Message);
+    [Theory]
+    [InlineData("zk://", "host:2181/app")]
+    [InlineData("dns-srv://", "_zookeeper._tcp.example.com")]
+    public void A_URL_is_named_as_such(string scheme, string rest) => Assert.Contains(
+        $"Remove '{scheme}', and name each server by its host and port",
+        Assert.Throws<ArgumentException>(() => ServerAddresses.Parse(scheme + rest)).Message);
 
     [Fact]
     public async Task A_repeated_root_is_not_created_but_an_existing_one_keeps_working()
