@@ -184,16 +184,15 @@ mkdir "$work/bin"
 compile zkload bench/load/*.c -DWITH_TLS -lssl -lcrypto
 compile zkfleet bench/fleet/*.c -DWITH_TLS -lssl -lcrypto
 make_certificates
-status=0
+checked=()
 for part in "${named[@]}"; do
   if [ "$part" = tls ]; then clients=10000 timeout=10 generators=1; else clients=30000 timeout=30 generators=3; fi
   [ -z "$quick" ] || clients=$((clients / 100))
   for kind in "${kinds[@]}"; do for_each_start measure "$kind"; done
   publish_output "fleet-$part" table
-  [[ $part == plain || -n $quick ]] || continue
-  if grep -E '(stranded|expired|incomplete|elections)=[^0]' "$work/quoll.$part.lines" >&2; then
-    echo "Quoll did not keep its fleet" >&2
-    status=1
-  fi
+  [[ $part == tls && -z $quick ]] || checked+=("$work/quoll.$part.lines")
 done
-exit "$status"
+if grep -E '(stranded|expired|incomplete|elections)=[^0]' "${checked[@]}" < /dev/null >&2; then
+  echo "Quoll did not keep its fleet" >&2
+  exit 1
+fi
