@@ -18,6 +18,9 @@ public sealed class DatagramRun(int seed)
     /// <inheritdoc cref="Simulation.Reached"/>
     public IReadOnlySet<Enum> Reached => _simulation.Reached;
 
+    /// <inheritdoc cref="SentBytes"/>
+    public ulong Hash => _simulation.Sent.Hash;
+
     /// <summary>The time for which the ensemble had no leader.</summary>
     public long Milliseconds { get; private set; }
 

@@ -39,6 +39,9 @@ public sealed class ElectionRun
     /// <inheritdoc cref="Simulation.Reached"/>
     public IReadOnlySet<Enum> Reached => _simulation.Reached;
 
+    /// <inheritdoc cref="SentBytes"/>
+    public ulong Hash => _simulation.Sent.Hash;
+
     /// <summary>The number of connections that had to outlive a change of the leader, and did.</summary>
     public int Kept { get; private set; }
 

@@ -40,7 +40,8 @@ SeedLoop.Define(operators, (_, seed) =>
 {
     var run = new OperatorRun(seed);
     var violations = run.Run();
-    return new SeedResult($"{run.Confirmed} writes, {run.Commands} commands", violations, run.Trace, run.Reached);
+    var summary = $"{run.Confirmed} writes, {run.Commands} commands";
+    return new SeedResult(summary, violations, run.Trace, run.Reached, run.Hash);
 });
 
 var silence = new Command("silence", "Lets servers fall silent without closing a connection, for good or for a moment.") { seconds };
@@ -48,7 +49,7 @@ SeedLoop.Define(silence, (_, seed) =>
 {
     var run = new SilenceRun(seed);
     var violations = run.Run();
-    return new SeedResult($"{run.Trace.Count} lines", violations, run.Trace, run.Reached);
+    return new SeedResult($"{run.Trace.Count} lines", violations, run.Trace, run.Reached, run.Hash);
 });
 
 var sessions = new Command("sessions", "Cuts servers off together with clients that hold sessions.") { seconds };
@@ -56,7 +57,7 @@ SeedLoop.Define(sessions, (_, seed) =>
 {
     var run = new SessionRun(seed);
     var violations = run.Run();
-    return new SeedResult($"{run.Checked} expiries", violations, run.Trace, run.Reached);
+    return new SeedResult($"{run.Checked} expiries", violations, run.Trace, run.Reached, run.Hash);
 });
 
 var elections = new Command(
@@ -65,7 +66,7 @@ SeedLoop.Define(elections, (_, seed) =>
 {
     var run = new ElectionRun(seed);
     var violations = run.Run();
-    return new SeedResult($"{run.Kept} connections kept", violations, run.Trace, run.Reached);
+    return new SeedResult($"{run.Kept} connections kept", violations, run.Trace, run.Reached, run.Hash);
 });
 
 var datagrams = new Command("datagrams", "Replaces a failed leader by the basic election.");
@@ -73,7 +74,7 @@ SeedLoop.Define(datagrams, (_, seed) =>
 {
     var run = new DatagramRun(seed);
     var violations = run.Run();
-    return new SeedResult($"{run.Milliseconds} ms without a leader", violations, run.Trace, run.Reached);
+    return new SeedResult($"{run.Milliseconds} ms without a leader", violations, run.Trace, run.Reached, run.Hash);
 });
 
 var hardship = new Option<Hardship?>("--only") { Description = "the hardship of all rounds" };
@@ -91,7 +92,7 @@ SeedLoop.Define(slow, (parsed, seed) =>
 {
     var run = new SlowRun(seed, parsed.GetValue(hardship), parsed.GetValue(mixed));
     var violations = run.Run();
-    return new SeedResult(string.Join(' ', run.Met), violations, run.Trace, run.Reached);
+    return new SeedResult(string.Join(' ', run.Met), violations, run.Trace, run.Reached, run.Hash);
 });
 
 var heap = new Option<int>("--heap") { Description = "in megabytes", DefaultValueFactory = _ => MemoryRun.UsualHeap };
@@ -104,7 +105,7 @@ SeedLoop.Define(memory, (parsed, seed) =>
 {
     var run = new MemoryRun(seed, parsed.GetValue(heap), parsed.GetValue(loads) ?? []);
     var violations = run.Run();
-    return new SeedResult(run.Summary, violations, run.Trace, run.Reached);
+    return new SeedResult(run.Summary, violations, run.Trace, run.Reached, run.Hash);
 });
 
 Command[] kinds = [programs, operators, silence, sessions, elections, datagrams, slow, memory];
@@ -121,7 +122,7 @@ SeedResult RunEnsemble(ParseResult parsed, int seed)
     var violations = scenario.RunSafely(parsed.GetValue(seconds) * 1000);
     totals.Add(scenario, parsed.GetValue(seconds));
     var summary = $"{scenario.Operations} operations, {scenario.Answered} answered, {scenario.Faults.Values.Sum()} faults";
-    return new SeedResult(summary, violations, scenario.Trace, scenario.Reached);
+    return new SeedResult(summary, violations, scenario.Trace, scenario.Reached, scenario.Hash);
 }
 
 SeedResult RunProgram(ParseResult parsed, int seed)
@@ -132,5 +133,5 @@ SeedResult RunProgram(ParseResult parsed, int seed)
     var run = ProgramRun.Of(name, seed, parsed.GetValue(servers));
     var violations = run.Run(parsed.GetValue(seconds) * 1000);
     var summary = $"{name}, {run.Trace.Count} lines, {run.Faults.Values.Sum()} faults";
-    return new SeedResult(summary, violations, run.Trace, run.Reached);
+    return new SeedResult(summary, violations, run.Trace, run.Reached, run.Hash);
 }

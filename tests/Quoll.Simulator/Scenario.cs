@@ -44,6 +44,9 @@ public sealed class Scenario
     /// <inheritdoc cref="Simulation.Reached"/>
     public IReadOnlySet<Enum> Reached => _simulation.Reached;
 
+    /// <inheritdoc cref="SentBytes"/>
+    public ulong Hash => _simulation.Sent.Hash;
+
     public Traits Traits => _simulation.Traits;
 
     /// <summary>The number of requests that clients sent.</summary>

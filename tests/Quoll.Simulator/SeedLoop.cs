@@ -9,8 +9,10 @@ namespace Quoll.Simulator;
 /// <param name="Violations">The violations that the checks have found.</param>
 /// <param name="Trace">All events of the run.</param>
 /// <param name="Reached">The states that its servers have reached.</param>
+/// <param name="Hash">See <see cref="SentBytes"/>.</param>
 internal sealed record SeedResult(
-    string Summary, IReadOnlyList<string> Violations, IReadOnlyList<string> Trace, IReadOnlySet<Enum> Reached);
+    string Summary, IReadOnlyList<string> Violations, IReadOnlyList<string> Trace, IReadOnlySet<Enum> Reached,
+    ulong Hash);
 
 /// <summary>Runs consecutive seeds and prints their results. All kinds of runs share its options.</summary>
 internal static class SeedLoop
@@ -90,7 +92,8 @@ internal static class SeedLoop
         if (explains || parsed.GetValue(Trace))
             Console.WriteLine(string.Join(Environment.NewLine, result.Trace));
         Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture, $"seed {seed}: {result.Summary}, {result.Violations.Count} violations"));
+            CultureInfo.InvariantCulture,
+            $"seed {seed}: {result.Summary}, hash {result.Hash:x16}, {result.Violations.Count} violations"));
         foreach (var violation in result.Violations)
             Console.WriteLine(violation);
     }

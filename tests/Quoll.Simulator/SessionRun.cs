@@ -48,6 +48,9 @@ public sealed class SessionRun
     /// <inheritdoc cref="Simulation.Reached"/>
     public IReadOnlySet<Enum> Reached => _simulation.Reached;
 
+    /// <inheritdoc cref="SentBytes"/>
+    public ulong Hash => _simulation.Sent.Hash;
+
     /// <summary>The number of sessions whose expiry was compared with a promise.</summary>
     public int Checked => _simulation.Ledger.Promises.Checked;
 

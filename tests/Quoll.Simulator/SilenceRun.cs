@@ -30,6 +30,9 @@ public sealed class SilenceRun
     /// <inheritdoc cref="Simulation.Reached"/>
     public IReadOnlySet<Enum> Reached => _simulation.Reached;
 
+    /// <inheritdoc cref="SentBytes"/>
+    public ulong Hash => _simulation.Sent.Hash;
+
     private IReadOnlyList<SimServer> Servers => _simulation.Servers;
 
     /// <summary>Returns the violations.</summary>

@@ -50,6 +50,7 @@ internal sealed class SimHistorySender(
             return;
         }
 
+        simulation.Sent.Add(simulation.Now, end.Server.Id, end.Other.Server.Id, all.WrittenSpan);
         var size = simulation.Traits.HistoryIsSlow ? Math.Max(SlowChunkSize, all.WrittenCount / SlowChunks) : ChunkSize;
         var chunks = all.WrittenSpan.ToArray().Chunk(size);
         Stream(end, new Queue<byte[]>(chunks));

@@ -413,6 +413,8 @@ internal sealed class SimServer
             Rules.OnNotified(bytes);
         else if (effect.Kind == PeerEffectKind.Answer)
             Rules.OnAnswered(bytes);
+        var to = effect.Link?.Host is SimLinkEnd link ? link.Other.Server.Id : effect.Server;
+        _simulation.Sent.Add(_simulation.Now, Id, to, bytes);
         _simulation.Network.Take(this, effect, bytes);
     }
 }

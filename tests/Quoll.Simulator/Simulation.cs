@@ -99,6 +99,8 @@ internal sealed class Simulation
     /// <summary>The trace of the run, to find the cause of a failure.</summary>
     public List<string> Trace { get; } = [];
 
+    public SentBytes Sent { get; } = new();
+
     /// <summary>The <see cref="ReachedStates"/> of all servers.</summary>
     public IReadOnlySet<Enum> Reached => Servers.SelectMany(server => server.Reached).ToHashSet();
 

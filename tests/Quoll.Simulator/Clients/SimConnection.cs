@@ -216,6 +216,8 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
 
     private void OnSent(byte[] frame)
     {
+        simulation.Sent.Add(simulation.Now, server.Id, 0, frame);
+
         // Each reply and event shows a committed transaction (I12), except those of a server without a leader.
         if (Greeted is null)
             Greeted = new Greeting(server.Mirror.Epoch, Committed, frame[^1] == 1);

@@ -66,6 +66,9 @@ public sealed class MemoryRun
     /// <inheritdoc cref="Simulation.Reached"/>
     public IReadOnlySet<Enum> Reached => _simulation.Reached;
 
+    /// <inheritdoc cref="SentBytes"/>
+    public ulong Hash => _simulation.Sent.Hash;
+
     /// <summary>Returns the violations.</summary>
     public IReadOnlyList<string> Run()
     {

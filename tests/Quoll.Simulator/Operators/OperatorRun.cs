@@ -31,6 +31,9 @@ public sealed class OperatorRun
     /// <inheritdoc cref="Simulation.Reached"/>
     public IReadOnlySet<Enum> Reached => _simulation.Reached;
 
+    /// <inheritdoc cref="SentBytes"/>
+    public ulong Hash => _simulation.Sent.Hash;
+
     /// <summary>The number of writes that servers have confirmed.</summary>
     public int Confirmed => _site.Checks.Confirmed;
 

@@ -39,6 +39,9 @@ public sealed class ProgramRun
     /// <inheritdoc cref="Simulation.Reached"/>
     public IReadOnlySet<Enum> Reached => _simulation.Reached;
 
+    /// <inheritdoc cref="SentBytes"/>
+    public ulong Hash => _simulation.Sent.Hash;
+
     /// <summary>Faults injected, by kind.</summary>
     public IReadOnlyDictionary<string, int> Faults => _faults.Injected;
 

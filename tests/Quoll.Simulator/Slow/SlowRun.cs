@@ -63,6 +63,9 @@ public sealed class SlowRun
     /// <inheritdoc cref="Simulation.Reached"/>
     public IReadOnlySet<Enum> Reached => _simulation.Reached;
 
+    /// <inheritdoc cref="SentBytes"/>
+    public ulong Hash => _simulation.Sent.Hash;
+
     /// <summary>The hardships of the rounds so far.</summary>
     public IReadOnlyList<Hardship> Met { get; private set; } = [];
 

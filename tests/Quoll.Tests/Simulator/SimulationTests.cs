@@ -94,10 +94,14 @@ public sealed class SimulationTests
     {
         var first = new Scenario(42, election: election);
         var second = new Scenario(42, election: election);
+        var other = new Scenario(43, election: election);
         first.Run(10_000);
         second.Run(10_000);
+        other.Run(100);
 
         Assert.Equal(first.Trace, second.Trace);
+        Assert.Equal(first.Hash, second.Hash);
+        Assert.NotEqual(first.Hash, other.Hash);
     }
 
     [Fact, Trait(Tier.Trait, Tier.Extended)]
