@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using Quoll.Core.Zab;
-using Quoll.Protocol;
 
 namespace Quoll.Core.Election;
 
@@ -35,7 +34,6 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
     /// <summary>The pause between two notices of dropped datagrams, since anybody can send these.</summary>
     private const int NoticePause = 60_000;
 
-    private static readonly Vote Nobody = new(long.MinValue, new Zxid(long.MinValue), long.MinValue);
     private readonly Prng _random = new(seed);
     private readonly Dictionary<long, ElectionAnswer> _answers = [];
     private readonly Dictionary<long, Instant> _avoided = [];
@@ -45,7 +43,6 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
     private readonly Dictionary<long, Vote> _laterVotes = [];
     private Dictionary<int, long> _asked = [];
     private Dictionary<int, long> _askedBefore = [];
-    private Vote _own;
     private Vote _initial;
     private Vote _vote;
     private Instant _now;
@@ -80,13 +77,15 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
     // Nobody sends a vote unasked, so a server keeps asking while a vote can still end its role.
     private bool NeedsLaterVotes => !_established || (_historyWanted is { } server && HistoryOf(server) is null);
 
-    public void Look(Zxid lastZxid, long peerEpoch, Instant now, bool mayLead = true)
+    public void Look(VotingRight right, bool isNewcomer, Instant now)
     {
+        // This algorithm cannot show that all voters look for a leader, so no server gets a floor.
+        Invariant.Holds(right is not VotingRight.Damaged);
         State = ServerState.Looking;
         Elected = null;
         _now = now;
-        _own = new Vote(ensemble.Self, lastZxid, peerEpoch);
-        _initial = _vote = ensemble.VoteCounts && mayLead ? _own : Nobody;
+        var stands = ensemble.Votes && right is VotingRight.Candidate;
+        _initial = _vote = stands ? right.FirstVote(ensemble.Self) : Vote.Nobody;
         _pause = FirstPause;
         _backoffAt = now + BackoffDelay;
         _paused = false;
@@ -165,7 +164,7 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
     // No answer between two roles, when this server's history is not known, and none from an observer or a server that lost its disk.
     private void OnQuestion(int xid, object sender)
     {
-        if (_paused || !ensemble.VoteCounts || _vote == Nobody)
+        if (_paused || !ensemble.VoteCounts || _vote == Vote.Nobody)
             return;
 
         // With the current last zxid: if the leader restarts with less, a follower that has not noticed must not count as its voter.
@@ -270,15 +269,14 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
     /// </summary>
     private Vote Best()
     {
-        var best = MayLead(_initial.Leader) ? _initial : Nobody;
+        var best = MayLead(_initial.Leader) ? _initial : Vote.Nobody;
         foreach (var (server, answer) in _answers)
         {
-            if (answer.Vote.Leader == server && MayLead(server) && !IsAvoided(server) && answer.Vote.Beats(best)
-                && !IsBehind(answer.Vote))
+            if (answer.Vote.Leader == server && MayLead(server) && !IsAvoided(server) && answer.Vote.Beats(best))
                 best = answer.Vote;
         }
 
-        return best == Nobody ? _initial : best;
+        return best == Vote.Nobody ? _initial : best;
     }
 
     /// <summary>
@@ -327,9 +325,6 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
         && (_now < _backoffAt || _answers.Values.Any(answer => answer.Vote == best));
 
     private bool MayLead(long server) => ensemble.Members.WeightOf(server) != 0;
-
-    // A server that must not lead has no vote of its own, and must not vote for a server without the changes that it has acknowledged.
-    private bool IsBehind(Vote vote) => _initial != _own && ensemble.VoteCounts && _own.Beats(vote with { Leader = ensemble.Self });
 
     private bool IsAvoided(long server) => _avoided.TryGetValue(server, out var until) && _now < until
         && ensemble.Members.IsQuorum([.. Running().Where(other => other != server)]);

@@ -1,6 +1,4 @@
 using Quoll.Core.Quorum;
-using Quoll.Core.Zab;
-using Quoll.Protocol;
 
 namespace Quoll.Core.Election;
 
@@ -33,21 +31,21 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     private readonly VoteSender _sender = new(self, members, lane);
     private readonly ReachableVoters _reachable = new(self, members);
     private readonly Offers _offers = new(self, members);
+    private readonly Sponsorship _sponsorship = new();
     private readonly Dictionary<long, Notification> _receivedEarly = [];
     private readonly Dictionary<long, Notification> _elsewhere = [];
     private readonly Dictionary<long, Vote> _histories = [];
     private readonly HashSet<long> _outsiders = [];
     private ElectionPhase _phase;
-    private Vote _own;
+    private VotingRight _right = new VotingRight.Lost();
     private Vote _initial;
     private Vote _vote;
-    private Vote? _remainder;
     private Instant _now;
     private Instant _resendAt;
     private int _resendAfter;
     private Instant? _decideAt;
     private Instant? _avoidsNewAt;
-    private bool _mayLead;
+    private bool _isNewcomer;
     private bool _wasDeserted;
     private bool _hasHadLeader;
 
@@ -68,11 +66,6 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     /// <summary>This server receives nothing from its leader: its messages ask others whether they do.</summary>
     public bool MissesLeader { get; set; }
 
-    /// <summary>This server is empty, or knows of no leader with its voters. Others may have a leader.</summary>
-    public bool IsNewcomer { get; set; }
-
-    public Sponsorship Sponsorship { get; } = new();
-
     /// <inheritdoc cref="ExistingLeaders.JoinedThrough"/>
     public long? JoinedThrough => _existing.JoinedThrough;
 
@@ -80,29 +73,28 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
 
     public Vote? HistoryOf(long server) => _histories.TryGetValue(server, out var vote) ? vote : null;
 
-    // The server has no vote, and only joins the leader that the others have.
-    private bool Abstains => _own.Zxid.IsUnknown;
+    private bool HasVote => members.Votes && !_right.Abstains;
 
-    private bool HasVote => members.Votes && !Abstains;
+    // The server does not stand for election. It has no vote until it receives one, and joins that one's round.
+    private bool OnlySupports => HasVote && !_initial.HasHistory;
 
-    // The server must not lead. It has no vote until it receives one, and joins that one's round.
-    private bool OnlySupports => HasVote && _initial != _own;
-
-    private bool MayLead => _mayLead && !Abstains;
+    private bool MayLead => _right is VotingRight.Candidate;
 
     // The server lacks confirmed writes, and knows no candidate that has them.
-    private bool AsksForOffers => _remainder is not null && State == ServerState.Looking && _vote.Zxid.IsUnknown;
+    private bool AsksForOffers => _right is VotingRight.Damaged && State == ServerState.Looking && !_vote.HasHistory;
 
-    // Apache's servers answer a vote without a history only if its round is older than theirs.
-    private Notification Message => new(State, _vote, AsksForOffers ? 0 : Round, 2) { MissesLeader = MissesLeader };
+    private Vote FirstVote => members.Votes ? _right.FirstVote(self) : Vote.Nobody;
 
-    public void Look(Zxid lastZxid, long peerEpoch, Instant now, bool mayLead = true)
+    private Notification Message =>
+        new(State, _vote, AsksForOffers ? Notification.RoundOfQuestion : Round, 2) { MissesLeader = MissesLeader };
+
+    public void Look(VotingRight right, bool isNewcomer, Instant now)
     {
         (State, _phase, _now) = (ServerState.Looking, ElectionPhase.Voting, now);
-        (_own, _mayLead, _avoidsNewAt) = (new Vote(self, lastZxid, peerEpoch), mayLead, null);
-        _initial = FirstVote(mayLead);
+        (_right, _isNewcomer, _avoidsNewAt) = (right, isNewcomer, null);
+        _initial = FirstVote;
         _existing.Forget();
-        Sponsorship.Forget();
+        _sponsorship.Begin(right.Sponsor);
         _offers.Forget();
         LoweredFloor = null;
 
@@ -149,10 +141,6 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         return true;
     }
 
-    public void Prepare(bool isNewcomer, long? sponsor) => (IsNewcomer, Sponsorship.Sponsor) = (isNewcomer, sponsor);
-
-    public void SetRemainder(Vote? remainder) => _remainder = remainder;
-
     public void OnLeaderWatched(bool isSilent, bool asks)
     {
         MissesLeader = isSilent;
@@ -176,7 +164,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     }
 
     /// <summary>Sends this server's vote or leader to the others.</summary>
-    public void SendVote() => _sender.SendToAll(Message, asksObservers: IsNewcomer && _phase == ElectionPhase.Voting);
+    public void SendVote() => _sender.SendToAll(Message, asksObservers: _isNewcomer && _phase == ElectionPhase.Voting);
 
     /// <summary>The connection to another server's election port was made or lost.</summary>
     public void OnReachable(long server, bool reachable)
@@ -192,8 +180,8 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     public void OnNotification(long from, in Notification received)
     {
         _reachable.OnReceived(from);
-        Sponsorship.OnReceived(from, received);
-        if (_remainder is not null && members.Voters.Contains(from))
+        _sponsorship.OnReceived(from, received);
+        if (_right is VotingRight.Damaged && members.Voters.Contains(from))
             TakeOffer(from, received);
         if (received.MissesLeader)
         {
@@ -232,15 +220,15 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     // would not do: another voter may have the missing writes under an older epoch.
     private void LowerFloorIfUnreached()
     {
-        if (_phase != ElectionPhase.Voting || _remainder is not { } remainder || !_offers.AreComplete)
+        if (_phase != ElectionPhase.Voting || _right is not VotingRight.Damaged damaged || !_offers.AreComplete)
             return;
-        var best = _offers.Best(remainder);
-        if (best.Leader != self && !_own.Beats(best with { Leader = self }))
+        var best = _offers.Best(damaged.Remaining);
+        if (best.Leader != self && !IsBehind(best))
             return;
-        LoweredFloor = _own = best with { Leader = self };
-        if (best.Leader == self)
-            (_mayLead, _remainder) = (true, null);
-        _initial = FirstVote(_mayLead);
+        var floor = best with { Leader = self };
+        LoweredFloor = floor;
+        _right = best.Leader == self ? new VotingRight.Candidate(best) : damaged with { Floor = floor };
+        _initial = FirstVote;
         var offers = _offers.ToList();
         Round = offers.Count > 0 ? Math.Max(offers[^1].Value.Round, Round) : Round;
         BeginRound(_initial);
@@ -253,7 +241,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
 
     private bool TryJoinOtherVoters(long from, in Notification received)
     {
-        if (_reachable.WasAvoided(received.Vote.Leader, _now) || !Sponsorship.ListensTo(from))
+        if (_reachable.WasAvoided(received.Vote.Leader, _now) || !_sponsorship.ListensTo(from))
             return false;
         if (_existing.MustAskLeaderOf(from, received))
             _sender.Send(received.Vote.Leader, Message);
@@ -303,7 +291,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
             else if (received.State != ServerState.Observing)
                 OnSettled(from, received);
         }
-        else if (isLooking && received.Round > Round && !Abstains)
+        else if (isLooking && received.Round > Round && !_right.Abstains)
         {
             // A new member that does not know of its vote yet names no leader, and ignores the votes of older rounds.
             Round = received.Round;
@@ -318,11 +306,11 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         // After quoll rejoin, a server that stayed out needs its sponsor's vote. The next broadcast may be far off.
         if (received.Vote.PeerEpoch == Vote.EpochOfOutsider)
             _outsiders.Add(from);
-        else if (_outsiders.Remove(from) && received.Vote.Zxid.IsUnknown)
+        else if (_outsiders.Remove(from) && !received.Vote.HasHistory)
             Answer(from);
-        if (received.Vote.Zxid.IsUnknown)
+        if (!received.Vote.HasHistory)
             OnVoteWithoutHistory(from, received);
-        if (received.Vote.Zxid.IsUnknown || Abstains)
+        if (!received.Vote.HasHistory || _right.Abstains)
             return;
         if (received.Vote.Leader == self && !MayLead)
         {
@@ -330,7 +318,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
             return;
         }
 
-        if (Sponsorship.ListensTo(from) && !TryConsider(from, received))
+        if (_sponsorship.ListensTo(from) && !TryConsider(from, received))
             return;
         if (received.Round == Round)
             _ballots.OnVote(from, received.Vote);
@@ -345,7 +333,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
             Round++;
             BeginRound(_initial);
         }
-        else if (received.Vote.PeerEpoch > 0 && !AsksForOffers)
+        else if (received.Vote.PeerEpoch >= Vote.LeastEpochOfDamaged && !AsksForOffers)
         {
             Answer(from);
         }
@@ -354,7 +342,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     // The sender votes for a history that this server has lost since, and will adopt no lesser one in its round.
     private void OnOutdatedSupport(long from, in Notification received)
     {
-        if (_vote.Zxid.IsUnknown || received.Round < Round)
+        if (!_vote.HasHistory || received.Round < Round)
         {
             Answer(from);
             return;
@@ -404,7 +392,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
             supporters.Add(self);
 
         var leads = leader == self ? inRound && MayLead : _ballots.Leads(leader);
-        if (leads && Sponsorship.MayFollow(leader) && members.IsBehindLeader([.. supporters]))
+        if (leads && _sponsorship.MayFollow(leader) && members.IsBehindLeader([.. supporters]))
         {
             Round = received.Round;
             Decide(received.Vote);
@@ -417,15 +405,6 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         }
     }
 
-    private Vote FirstVote(bool mayLead)
-    {
-        if (!members.Votes)
-            return new Vote(long.MinValue, new Zxid(long.MinValue), long.MinValue);
-
-        // The epoch shows that a server with a floor is not empty.
-        return mayLead ? _own : new Vote(self, Zxids.Unknown, _remainder is null ? 0 : Math.Max(_own.PeerEpoch, 1));
-    }
-
     private bool IsBetterVoteForAnother(in Notification said) =>
         (said.State, said.Round) == (ServerState.Looking, Round) && said.Vote.Leader != _vote.Leader
         && members.Voters.Contains(said.Vote.Leader) && Better(said.Vote, _vote);
@@ -434,7 +413,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
 
     private void Resend()
     {
-        var last = HasVote && _remainder is null ? LastResendMs : LastResendWithoutVoteMs;
+        var last = HasVote && _right is not VotingRight.Damaged ? LastResendMs : LastResendWithoutVoteMs;
         _resendAfter = Math.Min(_resendAfter * 2, last);
         if (_now >= _avoidsNewAt && IsNew(_vote.Leader))
             AvoidNew();
@@ -448,8 +427,8 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     {
         if (_vote.Leader != self)
             Avoid(_vote.Leader, _now + AvoidsNewForMs);
-        if (IsNew(self))
-            _initial = FirstVote(_mayLead && OnlySupports);
+        if (IsNew(self) && MayLead)
+            _initial = OnlySupports ? FirstVote : Vote.WithoutHistory(self, Vote.EpochOfEmpty);
         _avoidsNewAt = null;
         Round++;
         BeginRound(_initial);
@@ -460,7 +439,12 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
 
     // A server that must not lead must not vote for a server without the changes that it has acknowledged. This also holds
     // for a new member: a quorum of the new list alone may have confirmed changes, although this server does not know it.
-    private bool IsBehind(Vote vote) => OnlySupports && Sponsorship.Sponsor is null && _own.Beats(vote with { Leader = self });
+    private bool IsBehind(Vote vote) => _right switch
+    {
+        VotingRight.Damaged(var floor, _) => floor.Beats(vote with { Leader = self }),
+        VotingRight.Candidate(var history) => OnlySupports && history.Beats(vote with { Leader = self }),
+        _ => false,
+    };
 
     private void BeginRound(Vote vote)
     {
@@ -480,7 +464,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
 
     private void Tally()
     {
-        if (_phase != ElectionPhase.Voting || _vote.Zxid.IsUnknown)
+        if (_phase != ElectionPhase.Voting || !_vote.HasHistory)
             return;
         long[] supporters = [.. members.Voters.Where(voter => voter == self || _ballots.HasVoted(voter, _vote))];
         if (!members.IsQuorum(supporters))
@@ -494,7 +478,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     // The milliseconds in which a better vote, a nominee, or word of an existing leader may still arrive.
     private int WaitAfterQuorum(long[] supporters)
     {
-        if (IsNewcomer && members.Current.Members.Keys.Except(supporters).Any())
+        if (_isNewcomer && members.Current.Members.Keys.Except(supporters).Any())
             return NewcomerWaitMs;
         var others = members.Voters.Except(supporters);
         var expectsMore = _hasHadLeader ? others.Any(_reachable.Expects) : others.Any();

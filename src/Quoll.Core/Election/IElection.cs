@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using Quoll.Core.Zab;
-using Quoll.Protocol;
 
 namespace Quoll.Core.Election;
 
@@ -55,11 +54,11 @@ internal interface IElection
         ? new BasicLeaderElection(ensemble, seed)
         : new FastLeaderElection(ensemble.Self, ensemble.Members, ensemble.Peers);
 
-    /// <summary>
-    /// Starts an election. A voter votes for itself first. A server that must not lead waits for another server's vote, and an observer has
-    /// none.
-    /// </summary>
-    void Look(Zxid lastZxid, long peerEpoch, Instant now, bool mayLead = true);
+    /// <summary>Starts an election.</summary>
+    /// <param name="right">What this server's history allows it to do.</param>
+    /// <param name="isNewcomer">See <see cref="Ensemble.IsNewcomer"/>.</param>
+    /// <param name="now">The time.</param>
+    void Look(VotingRight right, bool isNewcomer, Instant now);
 
     /// <summary>The role has ended, but the extent of the history is not known yet: sends no votes and decides nothing.</summary>
     void Pause();
@@ -79,15 +78,6 @@ internal interface IElection
 
     /// <summary>Takes a leader that was named, without a vote. False if this algorithm cannot.</summary>
     bool TryAppoint(Vote vote) => false;
-
-    /// <summary>Before <see cref="Look"/>: whether this server is new, and whose leader it must join, if any.</summary>
-    void Prepare(bool isNewcomer, long? sponsor) { }
-
-    /// <summary>
-    /// Before <see cref="Look"/>: the vote for what is left of a history that lacks confirmed writes; null if it lacks
-    /// none. The history that is passed to <see cref="Look"/> is then the floor, which a candidate must reach.
-    /// </summary>
-    void SetRemainder(Vote? remainder) { }
 
     /// <summary>Tells whether the leader is silent, and may ask the other voters whether they hear from it.</summary>
     void OnLeaderWatched(bool isSilent, bool asks) { }

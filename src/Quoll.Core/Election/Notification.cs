@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.ComponentModel;
+using Quoll.Core.Zab;
 using Quoll.Protocol;
 
 namespace Quoll.Core.Election;
@@ -23,6 +24,20 @@ internal readonly record struct Vote(long Leader, Zxid Zxid, long PeerEpoch)
     /// <summary>The epoch in the vote of a server that stays out. It loses against every other vote.</summary>
     public const long EpochOfOutsider = -1;
 
+    /// <summary>The epoch in the vote of a server that has no data, or does not stand for election.</summary>
+    public const long EpochOfEmpty = 0;
+
+    /// <summary>A damaged server votes without a history, and with at least this epoch: it is not empty.</summary>
+    public const long LeastEpochOfDamaged = 1;
+
+    /// <summary>The vote of a server that is no voter.</summary>
+    public static Vote Nobody { get; } = new(long.MinValue, new Zxid(long.MinValue), long.MinValue);
+
+    /// <summary>False for the zxid -1, with which a server says that it has no candidate.</summary>
+    public bool HasHistory => !Zxid.IsUnknown;
+
+    public static Vote WithoutHistory(long self, long epoch) => new(self, Zxids.Unknown, epoch);
+
     /// <summary>A newer epoch wins, then a longer history, then the larger id (<c>totalOrderPredicate</c>).</summary>
     public bool Beats(Vote other) =>
         (PeerEpoch, Zxid.Value, Leader).CompareTo((other.PeerEpoch, other.Zxid.Value, other.Leader)) > 0;
@@ -35,6 +50,12 @@ internal readonly record struct Vote(long Leader, Zxid Zxid, long PeerEpoch)
 /// <param name="Version">0 for servers before 3.5, which send fewer fields; 2 today.</param>
 internal readonly record struct Notification(ServerState State, Vote Vote, long Round, int Version)
 {
+    /// <summary>
+    /// The round in which a damaged server asks for the others' votes. It is older than any election, because Apache's
+    /// servers answer a vote without a history only if its round is older than theirs.
+    /// </summary>
+    public const long RoundOfQuestion = 0;
+
     private const int LengthBefore34 = 28;
     private const int LengthOf34 = 40;
     private const int Version2 = 2;
@@ -63,7 +84,7 @@ internal readonly record struct Notification(ServerState State, Vote Vote, long 
         notification = new Notification((ServerState)state, vote, BinaryPrimitives.ReadInt64BigEndian(bytes[20..]), version)
         {
             MissesLeader = version > 1 && state == (int)ServerState.Following
-                && AfterConfig(bytes).SequenceEqual(Zab.Ensemble.QuollMark),
+                && AfterConfig(bytes).SequenceEqual(Ensemble.QuollMark),
         };
         return true;
     }
@@ -74,7 +95,7 @@ internal readonly record struct Notification(ServerState State, Vote Vote, long 
     /// </summary>
     public void Write(LaneBuffer buffer, ReadOnlySpan<byte> config)
     {
-        var mark = MissesLeader ? Zab.Ensemble.QuollMark : default;
+        var mark = MissesLeader ? Ensemble.QuollMark : default;
         var bytes = buffer.GetSpan(LengthOf34 + 4 + config.Length + mark.Length);
         BinaryPrimitives.WriteInt32BigEndian(bytes, (int)State);
         BinaryPrimitives.WriteInt64BigEndian(bytes[4..], Vote.Leader);

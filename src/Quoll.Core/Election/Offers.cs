@@ -1,5 +1,4 @@
 using Quoll.Core.Quorum;
-using Quoll.Core.Zab;
 
 namespace Quoll.Core.Election;
 
@@ -32,7 +31,7 @@ internal sealed class Offers(long self, Membership members)
         _looking.Remove(server);
     }
 
-    public bool HasHistoryOf(long voter) => _looking.TryGetValue(voter, out var offer) && !offer.Vote.Zxid.IsUnknown;
+    public bool HasHistoryOf(long voter) => _looking.TryGetValue(voter, out var offer) && offer.Vote.HasHistory;
 
     public void OnReceived(long voter, in Notification received, Instant now)
     {
@@ -53,6 +52,6 @@ internal sealed class Offers(long self, Membership members)
     /// <summary>The messages, in the order of their rounds.</summary>
     public List<KeyValuePair<long, Notification>> ToList() => [.. _looking.OrderBy(offer => offer.Value.Round)];
 
-    private bool IsElectable(Vote vote) => !vote.Zxid.IsUnknown && members.WeightOf(vote.Leader) != 0
+    private bool IsElectable(Vote vote) => vote.HasHistory && members.WeightOf(vote.Leader) != 0
         && (members.Voters.Contains(vote.Leader) || members.Nominees.Contains(vote.Leader));
 }

@@ -6,10 +6,10 @@ internal sealed class Sponsorship
     private long? _leader;
 
     /// <summary>The server whose history this one is to take; null if it keeps its own.</summary>
-    public long? Sponsor { get; set; }
+    public long? Sponsor { get; private set; }
 
     /// <summary>A new election begins.</summary>
-    public void Forget() => _leader = null;
+    public void Begin(long? sponsor) => (Sponsor, _leader) = (sponsor, null);
 
     public void OnReceived(long from, in Notification received)
     {

@@ -15,6 +15,16 @@ internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
     /// <summary>The directory must be read again, and a lone run with only a mark be removed from it.</summary>
     public bool UndoesLoneRun { get; private set; }
 
+    /// <summary>What this server's history allows it to do in the next election.</summary>
+    public VotingRight Right => ensemble.Eligibility switch
+    {
+        { StaysOut: true } => new VotingRight.StaysOut(),
+        { IsLost: true } => new VotingRight.Lost(),
+        { RejoinsFrom: { } sponsor } => new VotingRight.Rejoining(sponsor),
+        _ when ensemble.Keeper.Floor is { } floor => DamagedWith(floor),
+        _ => new VotingRight.Candidate(new Vote(ensemble.Self, ensemble.History.Last, ensemble.Epochs.Current)),
+    };
+
     // The basic election does not show that the others have set their histories aside, which ends the abstention.
     private bool AbstainsUntilResolved =>
         ensemble.Keeper.LoneRun is not null && replica.Database.Options.ElectionAlg != ElectionAlgorithm.Basic;
@@ -57,26 +67,6 @@ internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
     {
         MoveMark();
         ensemble.Keeper.TrySave();
-    }
-
-    /// <summary>Begins an election, with the history that this server can answer for.</summary>
-    public void Look(IElection election, Instant now)
-    {
-        var (last, epoch) = (ensemble.KnownLast, ensemble.KnownEpoch);
-        Vote? remainder = null;
-        if (ensemble.Eligibility.StaysOut)
-        {
-            (last, epoch) = (Zxids.Unknown, Vote.EpochOfOutsider);
-        }
-        else if (ensemble.Keeper.Floor is { } floor)
-        {
-            remainder = new Vote(ensemble.Self, last, floor.IntactEpochOf(ensemble.Keeper.Table));
-            (last, epoch) = (last > floor.Mark ? last : floor.Mark, Math.Max(epoch, floor.Mark.Epoch));
-            ensemble.Notices.Add(new Notice(NoticeKind.AwaitsMissingWrites, ensemble.Self, floor.Mark.Value));
-        }
-
-        election.SetRemainder(remainder);
-        election.Look(last, epoch, now, mayLead: remainder is null && ensemble.Eligibility.RejoinsFrom is null);
     }
 
     /// <summary>Between two roles, memory and disk are equal. What an election has found no longer holds.</summary>
@@ -139,6 +129,15 @@ internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
             Conflicts.End();
         else
             Conflicts.OnRefused(new Conflict(informant ?? learner.Master, refusal.Why), now);
+    }
+
+    // The remaining history claims only the epoch that its log proves. The saved one could outrank an intact voter.
+    private VotingRight.Damaged DamagedWith(HistoryFloor floor)
+    {
+        var (self, last, mark) = (ensemble.Self, ensemble.History.Last, floor.Mark);
+        return new VotingRight.Damaged(
+            new Vote(self, last > mark ? last : mark, Math.Max(ensemble.Epochs.Current, mark.Epoch)),
+            new Vote(self, last, floor.IntactEpochOf(ensemble.Keeper.Table)));
     }
 
     // Apache's leader sends no table, so only its epoch can show that it lacks the writes before the run.

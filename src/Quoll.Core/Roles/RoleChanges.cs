@@ -435,10 +435,11 @@ internal sealed class RoleChanges : ILearnerHost
         Reader.ForgetSnapshot();
     }
 
-    private bool TryAppoint(long server)
+    private bool TryAppoint(long server, VotingRight right)
     {
         var vote = new Vote(server, Ensemble.KnownLast, Ensemble.KnownEpoch);
-        var isAllowed = server == Ensemble.Self ? Ensemble.MayLead : Ensemble.Eligibility.RejoinsFrom is null;
+        var mayLead = Ensemble.Votes && right is VotingRight.Candidate;
+        var isAllowed = server == Ensemble.Self ? mayLead : right.Sponsor is null;
         if (!isAllowed || !Election.TryAppoint(vote))
             return false;
         TakeRole(vote, isAppointed: true);
@@ -454,10 +455,12 @@ internal sealed class RoleChanges : ILearnerHost
         Watch.BeforeElection();
         _replica.OnLeaderLost();
         _outbox.Peers.Stats.OnLooking(_now);
-        if (next is NextRole.Appoint(var server) && TryAppoint(server))
+        var right = Watch.Right;
+        if (next is NextRole.Appoint(var server) && TryAppoint(server, right))
             return;
-        Election.Prepare(Ensemble.IsNewcomer, Ensemble.Eligibility.RejoinsFrom);
-        Watch.Look(Election, _now);
+        if (right is VotingRight.Damaged)
+            _outbox.Notices.Add(new(NoticeKind.AwaitsMissingWrites, Ensemble.Self, Ensemble.Keeper.Floor!.Mark.Value));
+        Election.Look(right, Ensemble.IsNewcomer, _now);
         var has = $"last zxid {Ensemble.KnownLast}, epoch {Ensemble.KnownEpoch}";
         Ensemble.Notice(NoticeKind.Looking, _options.ServerId, has);
     }

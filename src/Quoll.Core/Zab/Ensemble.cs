@@ -128,9 +128,6 @@ internal sealed record Ensemble(
     /// <summary>True if this server takes part in elections.</summary>
     public bool VoteCounts => Votes && Eligibility.MayVote;
 
-    /// <summary>True if this server may be elected.</summary>
-    public bool MayLead => VoteCounts && Eligibility.RejoinsFrom is null && Keeper.Floor is null;
-
     /// <summary>Time has passed. The host reports that often, and a long step means that the process stood still.</summary>
     public void Pass(long milliseconds) => Awake += Math.Min(milliseconds, LeaderTimeout / 4);
 

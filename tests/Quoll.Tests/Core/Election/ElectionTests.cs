@@ -285,7 +285,7 @@ public sealed class ElectionTests
         Assert.Null(_one.Election.Elected);
 
         _one = new Voter(1, SteppedServer.Config(3));
-        _one.Look(new Zxid(-1));
+        _one.Look(new VotingRight.Lost());
         _one.Hear(3, new Vote(3, Has, 2));
         _one.Hear(2, new Vote(3, Has, 2));
         _one.Pass(1_000);

@@ -11,10 +11,12 @@ namespace Quoll.Tests.Core.Election;
 internal sealed class Questioner
 {
     private readonly PeerLane _lane = new();
+    private readonly long _id;
     private long _now = 1_000;
 
     public Questioner(long id, EnsembleConfig config)
     {
+        _id = id;
         var disk = new DiskLane();
         var ensemble = new Ensemble(id, new Membership(id, config, new Outbox()), new Epochs(0, 0, disk), History, _lane, disk, Notices)
         {
@@ -41,7 +43,7 @@ internal sealed class Questioner
 
     public Questioner Look(Zxid? last = null, int epoch = 2)
     {
-        Election.Look(last ?? Has, epoch, new Instant(_now));
+        Election.Look(new VotingRight.Candidate(new Vote(_id, last ?? Has, epoch)), false, new Instant(_now));
         Take();
         return this;
     }

@@ -20,9 +20,11 @@ internal sealed class Voter(long id, EnsembleConfig config, EnsembleConfig? next
 
     public List<(long To, Notification What)> Told { get; } = [];
 
-    public void Look(Zxid? last = null)
+    public void Look(Zxid? last = null) => Look(new VotingRight.Candidate(new Vote(id, last ?? Has, 2)));
+
+    public void Look(VotingRight right)
     {
-        Election.Look(last ?? Has, 2, new Instant(_now));
+        Election.Look(right, isNewcomer: false, new Instant(_now));
         Take();
     }
 
