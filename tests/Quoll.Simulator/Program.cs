@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Quoll.Core.Election;
 using Quoll.Simulator;
+using Quoll.Simulator.Disks;
 using Quoll.Simulator.Memory;
 using Quoll.Simulator.Mutants;
 using Quoll.Simulator.Operators;
@@ -42,6 +43,23 @@ SeedLoop.Define(operators, (_, seed) =>
     var violations = run.Run();
     var summary = $"{run.Confirmed} writes, {run.Commands} commands";
     return new SeedResult(summary, violations, run.Trace, run.Reached, run.Hash);
+});
+
+var disks = new Command("disks", "Starts voters on intact, empty, copied and damaged disks, in any order.") { servers };
+SeedLoop.Define(disks, (parsed, seed) =>
+{
+    var run = new DiskRun(seed, parsed.GetValue(servers));
+    var violations = run.Run();
+    var summary = $"{string.Join(' ', run.States)}, {run.Milliseconds} ms without a leader";
+    return new SeedResult(summary, violations, run.Trace, run.Reached, run.Hash);
+});
+
+var lasting = new Command("lasting", "Gives one server a fault that nobody repairs, while clients read.");
+SeedLoop.Define(lasting, (_, seed) =>
+{
+    var run = new LastingRun(seed);
+    var violations = run.Run();
+    return new SeedResult($"{run.Fault}", violations, run.Trace, run.Reached, run.Hash);
 });
 
 var silence = new Command("silence", "Lets servers fall silent without closing a connection, for good or for a moment.") { seconds };
@@ -108,7 +126,7 @@ SeedLoop.Define(memory, (parsed, seed) =>
     return new SeedResult(run.Summary, violations, run.Trace, run.Reached, run.Hash);
 });
 
-Command[] kinds = [programs, operators, silence, sessions, elections, datagrams, slow, memory];
+Command[] kinds = [programs, operators, disks, lasting, silence, sessions, elections, datagrams, slow, memory];
 foreach (var command in kinds.Append(MutantCommand.Create()))
     root.Subcommands.Add(command);
 return await root.Parse(args).InvokeAsync();

@@ -23,6 +23,8 @@ internal sealed class SimElectionPort(
     private readonly Dictionary<SimServer, ElectionContacts<End>> _contacts = [];
     private readonly Dictionary<SimServer, long> _wakes = [];
     private readonly List<End> _ends = [];
+    private readonly Dictionary<SimServer, List<byte[]>> _sent = [];
+    private Dictionary<SimServer, byte[][]> _oldVotes = [];
 
     private Instant Now => new(simulation.Now / MicrosecondsPerMillisecond);
 
@@ -30,6 +32,7 @@ internal sealed class SimElectionPort(
     {
         _contacts[server] = new ElectionContacts<End>(server.Id, ConnectTimeout);
         _wakes.Remove(server);
+        _sent[server] = [];
         if (server.Options.Ensemble is { } list)
             Tell(server, contacts => contacts.TakeMembers(list.Members.Values, Now));
     }
@@ -44,9 +47,21 @@ internal sealed class SimElectionPort(
         foreach (var end in _ends.Where(end => end.Server == server).ToList())
             Close(end);
         _contacts.Remove(server);
+        _sent.Remove(server);
+        _oldVotes.Remove(server);
     }
 
-    public void Notify(SimServer from, long to, byte[] message) => Tell(from, contacts => contacts.Send(to, message));
+    public void Notify(SimServer from, long to, byte[] message)
+    {
+        _sent.GetValueOrDefault(from)?.Add(message);
+        Tell(from, contacts => contacts.Send(to, message));
+    }
+
+    /// <summary>
+    /// From now on, a process that runs already begins half of its new connections with any message that it has sent
+    /// so far. A real server repeats its last message to that peer, which may be as old.
+    /// </summary>
+    public void RepeatOldVotes() => _oldVotes = _sent.ToDictionary(sent => sent.Key, sent => sent.Value.ToArray());
 
     /// <summary>Closes the connections between two servers, and notifies both.</summary>
     public void Part(SimServer server, SimServer other)
@@ -150,6 +165,8 @@ internal sealed class SimElectionPort(
         foreach (var end in (End[])[near, far])
         {
             _ends.Add(end);
+            if (_oldVotes.GetValueOrDefault(end.Server) is [_, ..] votes && simulation.Chance(0.5))
+                Send(end, simulation.AnyOf(votes));
             Tell(end.Server, contacts => contacts.OnConnected(end.Far.Server.Id, end, Now));
             end.Server.Do(peer => peer.OnReachable(end.Far.Server.Id, true));
         }

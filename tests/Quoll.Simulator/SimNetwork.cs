@@ -184,6 +184,9 @@ internal sealed class SimNetwork
     /// <summary>A firewall forgets the connections for elections, which are idle while there is a leader.</summary>
     public void ForgetIdle() => _election.Forget();
 
+    /// <inheritdoc cref="SimElectionPort.RepeatOldVotes"/>
+    public void RepeatOldVotes() => _election.RepeatOldVotes();
+
     public void Heal()
     {
         _simulation.Say("the network is repaired");

@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # The nightly tier: the tiers systems, apache39, applications, platforms and bench, the manual's builds, an upgrade from
-# the last release, the order of replies with delayed sends, the protocol's models, ClickHouse, and all mutants. The
-# searches have no natural end, so they get a budget of time: new seeds of the simulator, the fuzzers, the tier faults,
-# and the memory search.
+# the last release, the order of replies with delayed sends, the protocol's models, ClickHouse, all combinations of
+# disks, and all mutants. The searches have no natural end, so they get a budget of time: new seeds of the simulator,
+# the fuzzers, the tier faults, and the memory search.
 read_budget 60 "$@"
 shift $#
 
@@ -20,6 +20,7 @@ simulations=(
   "--seconds 2 --hectic --election basic --servers 5 --observers 1"
   "--seconds 10 --damage"
   "operator"
+  "lasting"
   "silence"
   "sessions"
   "elections"
@@ -89,6 +90,12 @@ check_states() {
   else
     covered "states: all $(grep -vc optional "$totals") required ones were reached; $totals has the numbers of runs"
   fi
+}
+
+# The seed's digits in base 7 choose the disks, so any 7^N consecutive seeds have each combination of N voters once.
+test_all_disks() {
+  "$simulator" disks --servers 3 --brief --seed "$seed" --runs $((20 * 7 ** 3)) &&
+    "$simulator" disks --servers 5 --brief --seed "$seed" --runs $((7 ** 5))
 }
 
 test_manual() {
@@ -178,6 +185,7 @@ start_mutants
 . tests/tiers/applications.sh
 . tests/tiers/faults.sh "$seed" $((minutes * 10)) "$results/faults"
 . tests/tiers/platforms.sh
+run_part disks test_all_disks
 run_part manual test_manual
 run_part slow-builds test_project Quoll.Interop --filter-trait runs=nightly --filter-not-class '*.RandomJobFaultTests'
 run_upgrade

@@ -24,7 +24,8 @@ internal sealed class Scribe(Simulation simulation, SimServer server, string nam
     /// <summary>False for a client that only has sessions.</summary>
     public bool Writes { get; init; } = true;
 
-    public Action<string> OnAcknowledged { get; init; } = _ => { };
+    /// <summary>Receives the path of each new znode, and the zxid of the reply.</summary>
+    public Action<string, long> OnAcknowledged { get; init; } = (_, _) => { };
 
     public void Begin()
     {
@@ -56,7 +57,7 @@ internal sealed class Scribe(Simulation simulation, SimServer server, string nam
             if (header.Error == 0 && header.Xid == _xid)
             {
                 _acknowledged.Add(PathOf(_xid));
-                OnAcknowledged(PathOf(_xid));
+                OnAcknowledged(PathOf(_xid), header.Zxid);
             }
         }
 

@@ -26,6 +26,9 @@ internal sealed class SteadyClient(Simulation simulation, int timeout, SimServer
     /// <summary>The znode whose existence the client reads.</summary>
     public string Path { get; init; } = "/";
 
+    /// <summary>The zxid in the newest answer.</summary>
+    public long SeenZxid => LastZxid;
+
     public bool HasSeenNoZnode { get; private set; }
 
     /// <summary>The time at which the last answered request was sent.</summary>

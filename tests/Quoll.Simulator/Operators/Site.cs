@@ -189,7 +189,7 @@ internal sealed class Site(Simulation simulation)
         var scribe = _scribes[server] = new Scribe(simulation, server, $"s{server.Id}-{++_clients}", rest: 100_000)
         {
             Writes = writes,
-            OnAcknowledged = path => Checks.OnConfirmed(server, path),
+            OnAcknowledged = (path, _) => Checks.OnConfirmed(server, path),
         };
         scribe.Begin();
     }

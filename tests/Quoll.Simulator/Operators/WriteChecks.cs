@@ -73,10 +73,14 @@ internal sealed partial class WriteChecks(Simulation simulation)
             return;
         if (!simulation.RunUntil(AreEqual, 20_000))
             simulation.Report("the servers have different trees for good");
-        var kept = mustServeAll ? [] : InFiles((server, path) => server.Lanes.NamedFolders.Exists(path.StartsWith));
+        var kept = mustServeAll ? [] : InNamedFolders();
         if (_confirmed.Except(kept).FirstOrDefault(path => !Has(simulation.Servers[0], path)) is { } lost)
             simulation.Report($"{lost} was confirmed, and is neither served nor in a folder that a log has named");
     }
+
+    /// <summary>The writes in the folders that the servers have set aside, and have named in their logs.</summary>
+    public HashSet<string> InNamedFolders() =>
+        InFiles((server, path) => server.Lanes.NamedFolders.Exists(path.StartsWith));
 
     public bool AreEqual() => simulation.Servers.All(server => server.ServesChanges)
         && simulation.Servers.DistinctBy(server => server.Peer!.Introspection.Digest).Count() == 1;
