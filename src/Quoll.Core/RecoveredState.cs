@@ -158,7 +158,8 @@ public sealed class RecoveredState
     /// <summary>Takes the saved record, once the log and all other files are read; null if there is none.</summary>
     internal void TakeRecord(HistoryRecord? saved)
     {
-        var record = saved?.ContinuedBy(Snapshot ?? default, Logged) ?? new(Logged, default, Members?.VotersText);
+        var record = saved?.ContinuedBy(Snapshot ?? default, Logged, Database.LastWrite)
+            ?? new(Logged, default, Members?.VotersText);
         _record = record.Mark < ProvedMark ? record with { Mark = ProvedMark } : record;
     }
 

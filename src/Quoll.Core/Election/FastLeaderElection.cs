@@ -31,6 +31,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     private readonly VoteSender _sender = new(self, members, lane);
     private readonly ReachableVoters _reachable = new(self, members);
     private readonly Offers _offers = new(self, members);
+    private readonly Questions _questions = new();
     private readonly Sponsorship _sponsorship = new();
     private readonly Dictionary<long, Notification> _receivedEarly = [];
     private readonly Dictionary<long, Notification> _elsewhere = [];
@@ -60,8 +61,8 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
 
     public bool IsDeserted => State == ServerState.Leading && members.IsQuorum([.. _elsewhere.Keys]);
 
-    public bool HasLeaderYielded => State == ServerState.Following
-        && _elsewhere.TryGetValue(_vote.Leader, out var said) && IsBetterVoteForAnother(said);
+    public bool HasLeaderYielded =>
+        State == ServerState.Following && _elsewhere.TryGetValue(_vote.Leader, out var said) && Yields(said);
 
     /// <summary>This server receives nothing from its leader: its messages ask others whether they do.</summary>
     public bool MissesLeader { get; set; }
@@ -96,6 +97,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         _existing.Forget();
         _sponsorship.Begin(right.Sponsor);
         _offers.Forget();
+        _questions.BeginElection();
         LoweredFloor = null;
 
         // A server whose voters or leader have left it joins their round: a new one would discard their votes.
@@ -157,7 +159,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         _now = now;
         if (_phase != ElectionPhase.Voting)
             return;
-        if (now >= _decideAt)
+        if (now >= _decideAt && !_questions.DelayDecision(now))
             Decide(_vote);
         else if (now >= _resendAt)
             Resend();
@@ -172,15 +174,22 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         var isNews = _reachable.OnReachable(server, reachable);
         _offers.OnConnectionChanged(server);
         if (!reachable)
+        {
+            _questions.OnDisconnected(server);
             Tally();
+        }
         else if (isNews && _phase == ElectionPhase.Voting && members.Voters.Contains(server))
+        {
             _sender.Send(server, Message);
+        }
     }
 
     public void OnNotification(long from, in Notification received)
     {
         _reachable.OnReceived(from);
         _sponsorship.OnReceived(from, received);
+        if (members.Voters.Contains(from))
+            _questions.OnReceived(from, received, _now);
         if (_right is VotingRight.Damaged && members.Voters.Contains(from))
             TakeOffer(from, received);
         if (received.MissesLeader)
@@ -275,7 +284,9 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
 
         // Only the rounds of looking servers are compared. A server with a leader sends the round in which it found that
         // leader. It may be older than the round in which this server was elected by votes that arrived late.
-        if (received.Vote.Leader == self || (isLooking && received.Round < Round))
+        // A damaged voter's question has no round. It supports nobody, and may be waiting for this server's offer.
+        var isOfOlderRound = isLooking && received.Round < Round && !received.IsOfDamaged;
+        if (received.Vote.Leader == self || isOfOlderRound)
             _elsewhere.Remove(from);
         else
             _elsewhere[from] = received;
@@ -312,7 +323,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
             OnVoteWithoutHistory(from, received);
         if (!received.Vote.HasHistory || _right.Abstains)
             return;
-        if (received.Vote.Leader == self && !MayLead)
+        if (received.Vote.Leader == self && !HasHistoryOf(received.Vote))
         {
             OnOutdatedSupport(from, received);
             return;
@@ -327,29 +338,37 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
 
     private void OnVoteWithoutHistory(long from, in Notification received)
     {
-        // This server's candidate has lost the history for which it stood. Only a new round forgets that vote.
-        if (from == _vote.Leader && !IsNew(from))
+        // This server's candidate has lost the history for which it stood. Only a new round forgets that vote. A mere
+        // question does not show that: the sender may have stood since, and a third server passed its vote on faster.
+        if (from == _vote.Leader && !IsNew(from) && received.Round != Notification.RoundOfQuestion)
         {
             Round++;
             BeginRound(_initial);
         }
-        else if (received.Vote.PeerEpoch >= Vote.LeastEpochOfDamaged && !AsksForOffers)
+        else if (received.IsOfDamaged && !AsksForOffers)
         {
             Answer(from);
         }
     }
 
+    private bool HasHistoryOf(Vote vote) => _right is VotingRight.Candidate(var history) && !vote.Beats(history);
+
     // The sender votes for a history that this server has lost since, and will adopt no lesser one in its round.
     private void OnOutdatedSupport(long from, in Notification received)
     {
-        if (!_vote.HasHistory || received.Round < Round)
+        if (!_vote.HasHistory)
+        {
+            _sender.Answer(from, Message with { Round = Round }, _now);
+        }
+        else if (received.Round < Round)
         {
             Answer(from);
-            return;
         }
-
-        Round = received.Round + 1;
-        BeginRound(_vote);
+        else
+        {
+            Round = received.Round + 1;
+            BeginRound(_vote);
+        }
     }
 
     // Adopts a newer round or a better vote. Returns false for a vote of an older round.
@@ -405,9 +424,12 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         }
     }
 
-    private bool IsBetterVoteForAnother(in Notification said) =>
-        (said.State, said.Round) == (ServerState.Looking, Round) && said.Vote.Leader != _vote.Leader
-        && members.Voters.Contains(said.Vote.Leader) && Better(said.Vote, _vote);
+    // In a later round, the votes that have elected the sender no longer count.
+    private bool Yields(in Notification said) =>
+        said.State == ServerState.Looking && (said.Round > Round || IsBetterVoteForAnother(said.Vote));
+
+    private bool IsBetterVoteForAnother(Vote vote) =>
+        vote.Leader != _vote.Leader && members.Voters.Contains(vote.Leader) && Better(vote, _vote);
 
     private bool IsNew(long server) => members.Next is not null && !members.Current.Voters.Contains(server);
 
@@ -434,8 +456,11 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         BeginRound(_initial);
     }
 
-    private bool Better(Vote vote, Vote than) =>
-        members.WeightOf(vote.Leader) != 0 && !_reachable.IsAvoided(vote.Leader, _now) && vote.Beats(than) && !IsBehind(vote);
+    // The epoch in a vote without a history only says why it has none. A candidate of epoch 0 is better all the same.
+    private bool Better(Vote vote, Vote than) => IsAcceptable(vote) && (!than.HasHistory || vote.Beats(than));
+
+    private bool IsAcceptable(Vote vote) =>
+        members.WeightOf(vote.Leader) != 0 && !_reachable.IsAvoided(vote.Leader, _now) && !IsBehind(vote);
 
     // A server that must not lead must not vote for a server without the changes that it has acknowledged. This also holds
     // for a new member: a quorum of the new list alone may have confirmed changes, although this server does not know it.
@@ -469,7 +494,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         long[] supporters = [.. members.Voters.Where(voter => voter == self || _ballots.HasVoted(voter, _vote))];
         if (!members.IsQuorum(supporters))
             _decideAt = null;
-        else if (WaitAfterQuorum(supporters) is > 0 and var wait)
+        else if (WaitAfterQuorum(supporters) is var wait && (wait > 0 || _questions.DelayDecision(_now)))
             _decideAt ??= _now + wait;
         else
             Decide(_vote);

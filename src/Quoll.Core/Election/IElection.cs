@@ -35,7 +35,7 @@ internal interface IElection
     /// </summary>
     bool IsDeserted { get; }
 
-    /// <summary>The elected server has received a better vote before it decided, and so will not lead.</summary>
+    /// <summary>The elected server has gone on to a better vote or a later round before it decided.</summary>
     bool HasLeaderYielded { get; }
 
     /// <summary>The server that has named the elected leader, if that leads under other voters.</summary>

@@ -66,6 +66,10 @@ internal readonly record struct Notification(ServerState State, Vote Vote, long 
     /// </summary>
     public bool MissesLeader { get; init; }
 
+    /// <summary>The sender is a damaged voter without a candidate, which asks for the others' votes.</summary>
+    public bool IsOfDamaged =>
+        State == ServerState.Looking && Vote is { HasHistory: false, PeerEpoch: >= Vote.LeastEpochOfDamaged };
+
     /// <summary>Reads a message; false for one that no server sends, which is dropped.</summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out Notification notification)
     {

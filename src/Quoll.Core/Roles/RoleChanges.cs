@@ -265,7 +265,7 @@ internal sealed class RoleChanges : ILearnerHost
         if (Leader is { Phase: < LeaderPhase.Broadcasting, Ended: null } && Election.IsDeserted)
             Leader.End(EndCause.Outvoted, "a quorum has elected another leader");
         if (Learner is { Phase: LearnerPhase.Introduced } && Election.HasLeaderYielded)
-            Learner.End(EndCause.Outvoted, "it was elected, but has since voted for a different server");
+            Learner.End(EndCause.Outvoted, "it was elected, but has since changed its vote");
         if (Leader is { Stranded: { } stranded, Ended: null } && HasNothingNewer(stranded.Server))
             Leader.MakeWayForStranded();
         if (Learner is not null)

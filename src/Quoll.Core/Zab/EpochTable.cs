@@ -102,6 +102,9 @@ internal sealed class EpochTable
     public bool MayHave(Zxid zxid) =>
         zxid <= Last && (zxid.IsEpochStart || zxid.Epoch < FirstEpoch || RowOf(zxid.Epoch)?.Last >= zxid);
 
+    /// <summary>The last transaction of a zxid's epoch that is not beyond it; 0 if that epoch has no row.</summary>
+    public Zxid LastInEpochUpTo(Zxid zxid) => new(Math.Min(RowOf(zxid.Epoch)?.Last.Value ?? 0, zxid.Value));
+
     /// <summary>The transaction that follows one; null if there is none, or if its epoch is too old.</summary>
     public Zxid? After(Zxid zxid)
     {

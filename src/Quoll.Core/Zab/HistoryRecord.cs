@@ -51,16 +51,22 @@ internal sealed record HistoryRecord(EpochTable Table, Zxid Mark, string? Voters
     /// </summary>
     /// <param name="snapshot">The zxid of the loaded snapshot.</param>
     /// <param name="logged">The table of that snapshot and the log after it.</param>
-    public HistoryRecord ContinuedBy(Zxid snapshot, EpochTable logged)
+    /// <param name="lastWrite">The last write of a client in that history.</param>
+    public HistoryRecord ContinuedBy(Zxid snapshot, EpochTable logged, Zxid lastWrite)
     {
         // The rows are not those of a leader's tree. An older snapshot shows that the tree has not reached the disk.
         var table = snapshot >= Replacement?.Tree ? EpochTable.OfSnapshot(Table.Last) : Table;
         var reachesSnapshot = table.Last < snapshot ? table.Last.Epoch == snapshot.Epoch : table.MayHave(snapshot);
         if (!reachesSnapshot || table.Contradicts(logged))
             return new HistoryRecord(logged, default, Voters);
+
+        // If the log lacks the mark, the writes that it still has were confirmed all the same. But an old log can end
+        // in a tail that was never committed, which the saved table does not have.
+        var shared = table == Table ? Table.LastInEpochUpTo(lastWrite) : default;
         table.EndAt(snapshot);
         table.Append(logged);
-        return new HistoryRecord(table, table.MayHave(Mark) ? Mark : default, Voters);
+        var lowered = shared < Mark && table.MayHave(shared) ? shared : default;
+        return new HistoryRecord(table, table.MayHave(Mark) ? Mark : lowered, Voters);
     }
 
     public byte[] ToBytes()

@@ -3,10 +3,10 @@ using Quoll.Core.Election;
 using Quoll.Core.Quorum;
 using Quoll.Core.Zab;
 using Quoll.Hosting;
-using Quoll.Protocol;
 using Quoll.Protocol.Records;
 using Quoll.Storage;
 using Quoll.Tests.Storage;
+using static Quoll.Tests.Core.Zab.DamagedDisks;
 
 namespace Quoll.Tests.Core.Zab;
 
@@ -290,28 +290,5 @@ public sealed class DamagedDiskTests
         Assert.InRange(report.LastZxid.Counter, 1u, 20u);
         Assert.Contains(isFull ? "could not be copied" : ".torn", report.Remarks[^1], StringComparison.Ordinal);
         Assert.Equal(!isFull, disk.Paths.Any(file => disk.Get(file).AsSpan().IndexOf("/n1-40"u8) >= 0));
-    }
-
-    private static DataDirectory Intact(int last) => new DataDirectory().Log(1, 1, last).Epochs(1, 1);
-
-    private static DataDirectory Damaged(int last, int mark) => WithRecord(Intact(last), Intact(mark), Z.Of(1, mark));
-
-    private static DataDirectory WithRecord(DataDirectory directory, DataDirectory of, Zxid mark)
-    {
-        var record = new HistoryRecord(TableOf(of), mark, Three.VotersText);
-        new MemberNotes(directory.Disk, LogFiles.Directory).Save(MemberNotes.History, record.ToBytes());
-        return directory;
-    }
-
-    private static EpochTable TableOf(DataDirectory directory) =>
-        RecoveredDirectory.From(directory.Disk.Copy()).State.Logged;
-
-    private static bool Said(SteppedServer server, NoticeKind kind) =>
-        server.Notices.Exists(notice => notice.Kind == kind);
-
-    private static void Hear(SteppedServer server, long from, ServerState state, long leader, Zxid zxid)
-    {
-        var config = System.Text.Encoding.UTF8.GetBytes(server.List!.ToString());
-        server.Do(peer => peer.OnNotification(from, Notifications.Of(state, leader, zxid, 1, 1, config)));
     }
 }

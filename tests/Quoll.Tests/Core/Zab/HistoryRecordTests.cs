@@ -113,13 +113,13 @@ public sealed class HistoryRecordTests
     }
 
     [Fact]
-    public void A_mark_beyond_the_end_of_the_log_is_reported_and_does_not_count()
+    public void A_mark_beyond_the_end_of_the_log_is_reported_and_lowered_to_its_last_write()
     {
         var directory = new DataDirectory().Log(1, 1, 3).Snapshot(Z.Of(1, 3));
 
         var state = Read(directory, new HistoryRecord(Table("1:9:a"), Z.Of(1, 9), "1 2 3"));
 
-        Assert.Equal((Z.Of(1, 9), default), (state.MissingWrite!.Value, state.Record.Mark));
+        Assert.Equal((Z.Of(1, 9), Z.Of(1, 3)), (state.MissingWrite!.Value, state.Record.Mark));
     }
 
     private static RecoveredState Read(DataDirectory directory, HistoryRecord? saved = null)
