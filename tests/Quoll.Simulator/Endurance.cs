@@ -45,7 +45,7 @@ internal sealed class Endurance(Simulation simulation, Func<int> answered)
         if (simulation.Traits is { ClientsOnlyRead: false, ClientsTellEachOther: false } && simulation.Ledger.Committed.Count == commits)
             simulation.Report($"nothing is committed for {Watched} ms, though only server {ailing.Id} has trouble: {what}");
         var stuck = ailing.Lanes.StuckSince is { } since && simulation.Now - since > Notice * 1000;
-        if (stuck && !simulation.Traits.ClientsOnlyRead && ailing.Peer is { Serves: true, State: not ServerState.Observing })
+        if (stuck && !simulation.Traits.ClientsOnlyRead && ailing.Peer is { Serves: true })
             simulation.Report($"server {ailing.Id} still serves clients, though {what}");
         end();
     }

@@ -129,7 +129,8 @@ internal sealed record Ensemble(
     public bool VoteCounts => Votes && Eligibility.MayVote;
 
     /// <summary>Time has passed. The host reports that often, and a long step means that the process stood still.</summary>
-    public void Pass(long milliseconds) => Awake += Math.Min(milliseconds, LeaderTimeout / 4);
+    public void Pass(long milliseconds) =>
+        Awake += Math.Min(milliseconds, LeaderTimeout > 0 ? LeaderTimeout / 4 : TickTime / 2);
 
     /// <summary>A quorum has promised this server's epoch, which it saves as its current one next.</summary>
     public void OnLeadingEpoch()

@@ -27,11 +27,12 @@ internal sealed class LeaderWatch(Ensemble ensemble, long leader, Instant now)
 
     /// <summary>
     /// Only a leader that announces its next ping is suspected: Apache's leaders are silent for half a tick when all is well. A leader that
-    /// was slow before, because of its machine or its line, is given more time.
+    /// was slow before, because of its machine or its line, is given more time, but no more than a lease: beyond that,
+    /// each of its pauses stops all clients, and the clock of their sessions.
     /// </summary>
     private long Timeout => _interval == 0 || ensemble.LeaderTimeout == 0 ? long.MaxValue : Math.Clamp(
         2 * ensemble.Pauses.Max, Math.Max(ensemble.LeaderTimeout, 4 * _interval),
-        Math.Max(TimesAlone * ensemble.LeaderTimeout, 4 * _interval));
+        Math.Max(ensemble.LeaseTime, 4 * _interval));
 
     /// <summary>
     /// The silence allowed to a server that was just elected. It doubles with each attempt, so that slow servers

@@ -18,6 +18,7 @@ internal sealed class Learner
     private readonly ConnectAttempts _attempts;
     private readonly ReceivedHistory _received;
     private readonly MemberChanges _changes;
+    private readonly ObserverDiskWatch _diskWatch;
     private PingAnswers? _pings;
     private LeaseLink? _leaseLink;
     private MemberFeatures? _features;
@@ -36,6 +37,7 @@ internal sealed class Learner
         _attempts = new ConnectAttempts(now + ensemble.SyncTime);
         _received = new ReceivedHistory(ensemble);
         _changes = new MemberChanges(ensemble, master);
+        _diskWatch = new ObserverDiskWatch(ensemble);
         Watch = new LeaderWatch(ensemble, master.Server, now);
         Connect();
     }
@@ -234,6 +236,7 @@ internal sealed class Learner
     public void OnSynced(Zxid zxid)
     {
         Proposals.OnSynced(zxid);
+        _diskWatch.OnProgress();
         if (Ended is not null)
             return;
         LeaveIfDue();
@@ -273,6 +276,8 @@ internal sealed class Learner
             _ensemble.Peers.Send(Link, PacketType.Ping, Proposals.Committed, sessions);
         if (Lease is { } lease && _leaseLink?.WhyLeave(_now, lease) is { } why)
             End(_leaseLink.Link.Closed ? EndCause.Disconnected : EndCause.Silence, why);
+        else if (_changes.Observes && _diskWatch.WhyLeave(Proposals) is { } stalled)
+            End(EndCause.Disk, stalled);
     }
 
     private ReadOnlySpan<byte> TakeTouched()
@@ -407,6 +412,7 @@ internal sealed class Learner
         if (!_received.TryCommit(zxid))
             return false;
         _changes.OnCommitted(Proposals.Committed, leader);
+        _diskWatch.OnOthersCanWrite();
         LeaveIfDue();
         if (MustReadPings && _received.BytesAwaitingDisk is > 0 and var bytes && bytes > _ensemble.BacklogLimit())
             End(EndCause.Disk,
@@ -457,6 +463,7 @@ internal sealed class Learner
             _ensemble.Features?.Clear();
         Phase = LearnerPhase.Active;
         _activeSince = _now;
+        _diskWatch.OnProgress();
         _leaseLink?.RestartTimeout(_now);
         Watch.OnActive();
         _ensemble.Peers.Send(Link, PacketType.Ack, Zxid.OfEpoch(Epoch));
@@ -512,10 +519,16 @@ internal sealed class Learner
         if ((PacketType)packet.Type == PacketType.Revalidate)
             _replies.OnRevalidated(packet);
         else if ((PacketType)packet.Type == PacketType.DiskSpace)
-            _replies.OnOthersHaveSpace();
+            OnOthersHaveSpace();
         else
             _replies.OnSync();
         return true;
+    }
+
+    private void OnOthersHaveSpace()
+    {
+        _diskWatch.OnOthersCanWrite();
+        _replies.OnOthersHaveSpace();
     }
 
     private void Acknowledge()

@@ -127,6 +127,15 @@ public sealed class SimulationTests
     }
 
     [Fact]
+    public void Each_client_goes_on_seeing_new_writes_during_one_lasting_fault()
+    {
+        var runs = Enumerable.Range(1, 32).Select(seed => (Seed: seed, Run: new LastingRun(seed))).ToList();
+
+        Assert.All(runs, each => Assert.Empty(each.Run.Run().Select(violation => $"seed {each.Seed}: {violation}")));
+        Assert.Equal(Enum.GetValues<LastingFault>(), runs.Select(each => each.Run.Fault).Distinct().Order());
+    }
+
+    [Fact]
     public void No_session_expires_while_an_answer_lets_its_client_rely_on_it()
     {
         var expiries = 0;

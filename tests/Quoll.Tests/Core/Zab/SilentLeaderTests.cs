@@ -178,6 +178,26 @@ public sealed class SilentLeaderTests
         Assert.Equal(epoch + 1, ensemble[leader].Peer.LeadsInEpoch);
     }
 
+    // Each pause alone is shorter than twice the one before. Beyond the lease, it would stop all clients every time.
+    [Theory]
+    [InlineData(1_400, true)]
+    [InlineData(2_300, false)]
+    public void A_leader_whose_pauses_grow_is_kept_only_while_they_are_shorter_than_a_lease(int longest, bool isKept)
+    {
+        using var ensemble = Serves(out var leader);
+        var epoch = ensemble[leader].Peer.LeadsInEpoch;
+
+        foreach (var pause in (int[])[500, 800, 1_300, longest])
+        {
+            ensemble.Freeze(leader);
+            ensemble.Run(pause);
+            ensemble.Heal();
+            ensemble.Run(2_000);
+        }
+
+        Assert.Equal(isKept, ensemble[leader].Peer.LeadsInEpoch == epoch);
+    }
+
     [Fact]
     public void A_silent_leader_that_is_restarted_at_once_does_not_delay_the_next_failover()
     {

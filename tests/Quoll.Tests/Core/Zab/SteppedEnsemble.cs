@@ -183,6 +183,12 @@ internal sealed class SteppedEnsemble : IDisposable
         _hungDisks.Add(id);
     }
 
+    public void RepairDisk(long id)
+    {
+        _servers[id].DiskWaits = false;
+        _hungDisks.Remove(id);
+    }
+
     /// <summary>Delivers all messages and completes all disk writes while time passes.</summary>
     public void Run(int milliseconds = 5_000)
     {

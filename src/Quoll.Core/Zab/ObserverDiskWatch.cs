@@ -1,0 +1,33 @@
+namespace Quoll.Core.Zab;
+
+/// <summary>
+/// Decides when an observer leaves because its disk takes no transactions. A leader drops such a follower, but an
+/// observer acknowledges nothing. Its clients would stay and get no event, so one that waits for a lock would block all
+/// behind it. Times are those of <see cref="Ensemble.Awake"/>.
+/// </summary>
+internal sealed class ObserverDiskWatch(Ensemble ensemble)
+{
+    private Instant _keptUpAt;
+    private Instant _othersCouldWriteAt;
+
+    /// <summary>The disk has synced something, or nothing was waiting for it.</summary>
+    public void OnProgress() => _keptUpAt = ensemble.Awake;
+
+    /// <summary>A commit has arrived, or the leader has said that a quorum has free space.</summary>
+    public void OnOthersCanWrite() => _othersCouldWriteAt = ensemble.Awake;
+
+    /// <summary>The reason to leave; null if there is none. Must be called regularly.</summary>
+    public string? WhyLeave(Proposals proposals)
+    {
+        if (proposals.Synced >= proposals.Committed)
+            OnProgress();
+
+        // The disks of all servers often fill together. Then no server has newer data for long, and reads must go on.
+        var waited = (ensemble.DiskHasFreeSpace ? ensemble.Awake : _othersCouldWriteAt) - _keptUpAt;
+        if (waited < ensemble.SyncTime)
+            return null;
+        return ensemble.DiskHasFreeSpace
+            ? $"this server's disk has synced no transaction for {waited} ms"
+            : "this server's disk is full, and the other servers go on writing";
+    }
+}
