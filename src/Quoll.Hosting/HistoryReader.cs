@@ -34,7 +34,7 @@ internal static class HistoryReader
                 LearnerPackets.WriteEndOfTree(output);
             return new HistoryReading(whole, whole || stopped ? null : "the data is no longer on disk");
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException or StorageException)
+        catch (Exception e) when (IsFaultOfFile(e))
         {
             return new HistoryReading(false, e.Message);
         }
@@ -56,4 +56,24 @@ internal static class HistoryReader
 
         bool GoesOn() => !(stopped = !goesOn());
     }
+
+    /// <summary>Returns why a snapshot is damaged; null if it is intact or gone, or if the reading was ended.</summary>
+    /// <param name="files">The server's files.</param>
+    /// <param name="snapshot">The snapshot's zxid.</param>
+    /// <param name="goesOn">Called after some parts of the tree; false ends the reading.</param>
+    public static string? FindDamage(ServerFiles files, Zxid snapshot, Func<bool> goesOn)
+    {
+        try
+        {
+            _ = SnapshotBody.Read(files.Disk, files.Snapshots, snapshot, _ => goesOn());
+            return null;
+        }
+        catch (Exception e) when (IsFaultOfFile(e))
+        {
+            return e.Message;
+        }
+    }
+
+    private static bool IsFaultOfFile(Exception e) =>
+        e is IOException or UnauthorizedAccessException or InvalidDataException or StorageException;
 }

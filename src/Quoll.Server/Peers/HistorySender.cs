@@ -13,6 +13,9 @@ internal sealed class HistorySender(ServerFiles files, int maxTxn, ILogger logge
 {
     private const int FlushAt = 256 * 1024;
 
+    private readonly Lock _verifying = new();
+    private volatile bool _isStopped;
+
     /// <summary>Returns when the whole part is sent, the disk does not have it, or the connection has ended.</summary>
     /// <param name="part">The part to send.</param>
     /// <param name="output">The connection.</param>
@@ -58,6 +61,31 @@ internal sealed class HistorySender(ServerFiles files, int maxTxn, ILogger logge
             }
         }
     }
+
+    /// <summary>
+    /// Reads a snapshot to its checksum, after its transfer has ended early. A learner closes the connection at the
+    /// first znode that makes no sense, so only this shows that the next transfer would fail, too.
+    /// </summary>
+    /// <returns>False if the snapshot is intact, another check is running, or the server stops.</returns>
+    public bool IsDamaged(in PeerEffect snapshot, string to)
+    {
+        if (!_verifying.TryEnter())
+            return false;
+        try
+        {
+            var why = HistoryReader.FindDamage(files, snapshot.From, () => !_isStopped);
+            if (why is not null)
+                logger.HistoryNotSent(Name(snapshot), to, why);
+            return why is not null;
+        }
+        finally
+        {
+            _verifying.Exit();
+        }
+    }
+
+    /// <summary>Ends a running check. The server does not wait for it.</summary>
+    public void Stop() => _isStopped = true;
 
     private static string Name(in PeerEffect part) =>
         part.Kind == PeerEffectKind.SendSnapshot

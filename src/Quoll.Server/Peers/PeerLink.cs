@@ -303,6 +303,9 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
             if (reading.Missing is not null)
                 loop.Post(peer => peer.OnHistoryMissing(part));
             loop.Post(new Input(InputKind.LinkSent, this, reading.IsComplete ? 1 : 0));
+            var hasEndedEarly = reading is { IsComplete: false, Missing: null };
+            if (hasEndedEarly && part.Kind == PeerEffectKind.SendSnapshot && links.Files.IsDamaged(part, Remote))
+                loop.Post(peer => peer.OnHistoryMissing(part));
         }
     }
 

@@ -81,6 +81,7 @@ internal sealed class PeerPorts : IAsyncDisposable
     {
         await _beat.DisposeAsync();
         await _election.DisposeAsync();
+        Links.Files.Stop();
         Links.AbortAll();
     }
 

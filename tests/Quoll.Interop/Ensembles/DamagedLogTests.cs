@@ -46,12 +46,48 @@ public sealed class DamagedLogTests
         Assert.Equal(ErrorCode.Ok, (await reader.CreateAsync("/after", "x")).Error);
     }
 
+    // The learner refuses the first znode, while most of the file has not fitted into the sockets' buffers yet.
+    [Fact]
+    public async Task A_flipped_bit_in_the_leaders_snapshot_does_not_keep_a_server_out()
+    {
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(3, "snapCount=100"));
+        var leader = await ensemble.LeaderAsync();
+        var learner = ensemble.Servers.First(server => server != leader);
+        await learner.StopAsync();
+        using var writer = await RawSession.OpenAsync(leader.Port);
+        await writer.CreateAsync("/app", "");
+        for (var index = 0; index < 32; index++)
+            Assert.Equal(ErrorCode.Ok, (await writer.CreateAsync($"/app/n{index}", new string('x', 1_000_000))).Error);
+        for (var index = 0; NewestSnapshotOf(leader).Length < 32_000_000; index++)
+        {
+            await writer.CreateAsync($"/pad{index}", "");
+            await leader.UntilAsync("no snapshot is being written", () => !WritesSnapshot(leader));
+        }
+
+        var snapshot = NewestSnapshotOf(leader).FullName;
+        var bytes = await File.ReadAllBytesAsync(snapshot, TestContext.Current.CancellationToken);
+        bytes[bytes.AsSpan().IndexOf("/app/n"u8) + 2] ^= 1;
+        await File.WriteAllBytesAsync(snapshot, bytes, TestContext.Current.CancellationToken);
+        Array.ForEach(Directory.GetFiles(learner.VersionDirectory, "log.*"), File.Delete);
+        Array.ForEach(Directory.GetFiles(learner.VersionDirectory, "snapshot.*"), File.Delete);
+        learner.Begin();
+
+        await leader.UntilSaidAsync("a wrong checksum");
+        await ensemble.AssertAllTheSameAsync();
+    }
+
     internal static long MarkOf(ServerProcess server)
     {
         var path = Path.Combine(server.VersionDirectory, "quoll.history");
         var mark = File.Exists(path) ? File.ReadAllLines(path)[1].Split(' ')[^1] : "0";
         return long.Parse(mark, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
     }
+
+    private static FileInfo NewestSnapshotOf(ServerProcess server) =>
+        new DirectoryInfo(server.VersionDirectory).GetFiles("snapshot.*").MaxBy(file => file.LastWriteTimeUtc)!;
+
+    private static bool WritesSnapshot(ServerProcess server) =>
+        Directory.GetFiles(server.VersionDirectory, "writing.*").Length > 0;
 
     private static void ZeroSectorOf(ServerProcess server, byte[] text)
     {

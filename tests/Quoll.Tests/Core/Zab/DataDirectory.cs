@@ -58,14 +58,18 @@ internal sealed class DataDirectory
         _txns.Clear();
         _tree.Database.LastProcessed = name;
         var lane = new DiskLane();
-        new SnapshotWriter(_tree.Database, lane, new Prng(1)).Begin();
+        var slices = new SnapshotWriter(_tree.Database, lane, new Prng(1));
+        slices.Begin();
         using var writer = new SnapshotFileWriter(Disk, LogFiles.Directory, name, SnapshotCompression.None);
-        foreach (var effect in lane.Effects)
+        for (var next = 0; next < lane.Effects.Count; next++)
         {
-            if (effect.Kind == DiskEffectKind.SnapshotBytes)
-                writer.Write(effect.Bytes.Span);
-            else if (effect.Kind == DiskEffectKind.SealSnapshot)
+            var effect = lane.Effects[next];
+            if (effect.Kind == DiskEffectKind.SealSnapshot)
                 writer.Seal();
+            if (effect.Kind != DiskEffectKind.SnapshotBytes)
+                continue;
+            writer.Write(effect.Bytes.Span);
+            slices.OnWritten();
         }
 
         writer.Complete();
