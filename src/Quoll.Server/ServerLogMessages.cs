@@ -30,6 +30,11 @@ internal static partial class ServerLogMessages
         + "the newest changes are missing")]
     public static partial void NoLogs(this ILogger logger, string snapshots, string logs);
 
+    [LoggerMessage(604, LogLevel.Warning,
+        "standaloneEnabled=false, but {List} has no server.N entries, so this server runs standalone. If it is meant "
+        + "to be a member of an ensemble, stop it, and add the entries")]
+    public static partial void NoMembers(this ILogger logger, string list);
+
     [LoggerMessage(602, LogLevel.Warning,
         "{Path} belongs to root, so the server cannot start as the user who owns its directory. To repair that, run: "
         + "sudo chown -R {User}:{Group} {Entry}")]

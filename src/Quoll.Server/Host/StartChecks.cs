@@ -65,6 +65,8 @@ internal sealed class StartChecks(ServerConfig config, ILogger logger)
     public List<Port> Run()
     {
         CheckDirectories();
+        if (!config.Peer.StandaloneEnabled && !config.Quorum.HasOthers)
+            CheckWithoutMembers();
         var current = config.Quorum.ReconfigEnabled && SavedMembers is { } saved
             ? EnsembleLines.WithSaved(config, saved)
             : config;
@@ -116,6 +118,22 @@ internal sealed class StartChecks(ServerConfig config, ILogger logger)
             logger.NoLogs(Files.Snapshots, Files.Logs);
         if (history is [] && !ReplacesHistory)
             EmptyDirectory.RefuseIfLost(config, wasMember: SavedMembers is not null);
+    }
+
+    // A failed template can leave a member without its list. Alone, it would grant the locks that the others hold.
+    // Single servers have this key, too, also former members that have run alone since.
+    private void CheckWithoutMembers()
+    {
+        var list = config.Quorum.DynamicFile ?? config.File ?? "the configuration";
+        if (new EpochFiles(Files.Disk, Files.Snapshots).Exist && Files.Notes.Read(MemberNotes.Alone) is null)
+        {
+            throw new StorageException(
+                $"{config.Storage.DataDir} has the data of an ensemble's member, and standaloneEnabled=false, but "
+                + $"{list} has no server.N entries. Restore these entries. To run this server alone instead, remove "
+                + "standaloneEnabled=false; its writes will not reach the other members");
+        }
+
+        logger.NoMembers(list);
     }
 
     // Root can write any file, so its own checks pass where the next start of the service fails.

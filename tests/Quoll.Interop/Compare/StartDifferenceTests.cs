@@ -25,6 +25,34 @@ public sealed class StartDifferenceTests
     }
 
     [Theory, EachServer]
+    public async Task Only_Quoll_starts_a_new_server_with_standaloneEnabled_false_and_no_members(ServerKind kind)
+    {
+        await using var server = ServerProcess.Create(kind);
+        server.Configure(["standaloneEnabled=false", "initLimit=10", "syncLimit=5"]);
+
+        if (kind == ServerKind.Apache)
+        {
+            await AssertRefusesAsync(server, "Invalid");
+            return;
+        }
+
+        Assert.True(await StartsWithAsync(server, "/zookeeper"));
+        await server.UntilSaidAsync("has no server.N entries, so this server runs standalone");
+    }
+
+    [Theory, EachServer]
+    public async Task Neither_starts_a_member_with_standaloneEnabled_false_that_has_lost_its_list(ServerKind kind)
+    {
+        await using var ensemble = await EnsembleRun.StartAsync([kind, ServerKind.Quoll]);
+        var member = ensemble.Servers[0];
+        await member.StopAsync();
+
+        member.Configure(["standaloneEnabled=false", "initLimit=10", "syncLimit=5"]);
+
+        await AssertRefusesAsync(member, kind == ServerKind.Quoll ? "has no server.N entries. Restore" : "Invalid");
+    }
+
+    [Theory, EachServer]
     public async Task Only_Quoll_finds_its_line_without_myid(ServerKind kind)
     {
         using var lan = Lan.Create(3);
