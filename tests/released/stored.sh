@@ -274,6 +274,37 @@ check_killed_copies() {
   crash
 }
 
+# The status of a job without copies has the exit code 1.
+job_status() { ask cron /job --output json || [ $? -eq 1 ]; }
+
+job_has() { job_status | grep --fixed-strings "$1"; }
+
+job_fields() { grep -oP '"(format|schedule|timeZone|next|lastSuccess|due|attempt|by|token|started|outcome)":[^,}]*'; }
+
+# The first run succeeds, and the second kills its copy. So the record has a success, and a run without an outcome.
+write_job() {
+  start job
+  # shellcheck disable=SC2016
+  "$quoll" cron /job --schedule @every_second -- sh -c 'mkdir ran || kill -9 $PPID' 2>> log &
+  wait $! || [ $? -eq 137 ]
+  await job_has noCopies
+  ask get /job/record | tee job.json | grep '"lastSuccess":".*"outcome":"running"'
+  crash
+  rmdir ran
+}
+
+# A new yearly job would wait for its time. This one runs at once, because the released record says that a run is owed.
+check_job() {
+  start job
+  job_status | job_fields | sort | diff <(job_fields < job.json | sort) -
+  "$quoll" cron /job --schedule @yearly --max-delay 400d -- sh -c 'printenv QUOLL_DUE >> job.runs; exit 3' 2>> log &
+  await job_has '"outcome":"failed"'
+  job_has "$(job_fields < job.json | grep lastSuccess)"
+  job_has "\"due\":\"$(< job.runs)\""
+  if grep --fixed-strings "\"due\":\"$(< job.runs)" job.json; then echo "a run was repeated" >> log; return 1; fi
+  crash
+}
+
 write() {
   start data
   fill 40
@@ -294,6 +325,7 @@ write() {
   if "$quoll" --help | grep '^ *undelete '; then write_counter; write_mark; fi
   if "$quoll" --help | grep '^ *init '; then write_init; write_killed_copies; fi
   if "$quoll" init --help | grep -e --revoke; then write_revoked; write_embedded; fi
+  if "$quoll" --help | grep '^ *cron '; then write_job; fi
   tar --create --gzip --numeric-owner --file="$archive" --exclude=./log --exclude='./zoo.cfg*' .
 }
 
@@ -323,6 +355,7 @@ check() {
   [ ! -d stolen ] || is_locked_out orders stolen
   [ ! -d killed ] || check_killed_copies
   [ ! -d embedded ] || check_embedded
+  [ ! -d job ] || check_job
 }
 
 case $1 in
