@@ -2,7 +2,6 @@ using Quoll.Core;
 using Quoll.Core.Election;
 using Quoll.Core.Quorum;
 using Quoll.Core.Zab;
-using Quoll.Tests.Storage;
 using static Quoll.Tests.Core.Zab.DamagedDisks;
 
 namespace Quoll.Tests.Core.Zab;
