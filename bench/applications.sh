@@ -1,5 +1,5 @@
 #!/bin/bash
-# Compares the speed of Quoll with Apache ZooKeeper and with the floor. The servers of a part run at once, and get short
+# Compares the speed of Quoll with Apache ZooKeeper and with the stub. The servers of a part run at once, and get short
 # loads in random order. Each part starts its servers several times. Prints the medians and the ranges as Markdown.
 #   bench/applications.sh [options of lib.sh] [part...] [load...]
 # Parts, all by default:
@@ -7,7 +7,7 @@
 #   tls     one server with TLS 1.3. Needs openssl and its headers.
 #   three   three servers
 #   secure  three servers with TLS everywhere, and client certificates. Needs openssl and its headers.
-#   quorum  three Quoll servers with and without sslQuorum, and the latency of a lone write beside its floor
+#   quorum  three Quoll servers with and without sslQuorum, and the latency of a lone write beside its stub
 #   events  2,000 persistent watchers at one follower, without and with TLS. Needs openssl and its headers.
 # Loads of the first four parts, all by default:
 #   get set lock insert list-1000 herd list-20000 lone-write pipelined-get pipelined-set
@@ -31,10 +31,10 @@ load_with_tls() { # kind, then the load
   "$work/bin/zkload" -h "127.0.0.1:${secure_port[$1]}" -P "${pid[$1]}" -T "${@:2}"
 }
 
-# The writer is at the leader, and the watchers at one follower. The floor is a single server.
+# The writer is at the leader, and the watchers at one follower. The stub is a single server.
 load_follower() { # kind, then the load
   local leader=$1 follower=$1 number
-  if [ "$1" != floor ]; then
+  if [ "$1" != stub ]; then
     number=$(leader_of "$1")
     leader=$1-${number:?no server leads} follower=$1-$((number % 3 + 1))
   fi
@@ -79,7 +79,7 @@ rate_table() {
   local kind what cells=()
   for kind in "${kinds[@]}"; do cells+=("$(name_of "$kind") /s" "µs CPU"); done
   if is_among apache "${kinds[@]}"; then cells+=("Quoll to Apache"); fi
-  if is_among floor "${kinds[@]}"; then cells+=("share of the floor"); fi
+  if is_among stub "${kinds[@]}"; then cells+=("Quoll to stub"); fi
   heading "up to $sessions sessions, $(count_of_starts)" "${cells[@]}"
   for what in "${loads[@]}"; do
     cells=()
@@ -87,7 +87,7 @@ rate_table() {
       cells+=("$(rate "$kind" "$what")" "$(calc "$(of "$kind" "$what" server_cpu_us_per_round)")")
     done
     if is_among apache "${kinds[@]}"; then cells+=("$(rate_ratio quoll apache "$what")"); fi
-    if is_among floor "${kinds[@]}"; then cells+=("$(rate_ratio quoll floor "$what")"); fi
+    if is_among stub "${kinds[@]}"; then cells+=("$(rate_ratio quoll stub "$what")"); fi
     row "${what/-/ }" "${cells[@]}"
   done
 }
@@ -101,10 +101,10 @@ quorum_tables() {
       "$(rate_ratio secure quoll "$what" %.2f)"
   done
   echo
-  heading "a lone write at the leader" "median, µs" "p99, µs" "median to the floor's" "to plain Quoll's"
+  heading "a lone write at the leader" "median, µs" "p99, µs" "median to the stub's" "to plain Quoll's"
   for kind in "${kinds[@]}"; do
     row "$(name_of "$kind")" "$(of "$kind" lone-write p50_us)" "$(of "$kind" lone-write p99_us)" \
-      "$(range_of_ratios "$kind" floor lone-write p50_us %.2f)" \
+      "$(range_of_ratios "$kind" stub lone-write p50_us %.2f)" \
       "$(range_of_ratios "$kind" quoll lone-write p50_us %.2f)"
   done
 }
@@ -113,7 +113,7 @@ events_table() {
   local kind what cells=()
   for kind in "${kinds[@]}"; do cells+=("$(name_of "$kind"), events/s"); done
   if is_among apache "${kinds[@]}"; then cells+=("Quoll to Apache"); fi
-  heading "$watchers watchers, $(count_of_starts)" "${cells[@]}" "share of the floor"
+  heading "$watchers watchers, $(count_of_starts)" "${cells[@]}" "Quoll to stub"
   for what in events-{plain,tls}-{100,10000}; do
     cells=()
     for kind in "${kinds[@]}"; do
@@ -121,7 +121,7 @@ events_table() {
     done
     if is_among apache "${kinds[@]}"; then cells+=("$(rate_ratio quoll apache "$what")"); fi
     row "values of ${what##*-} bytes$([[ $what != *-tls-* ]] || echo ", TLS")" "${cells[@]}" \
-      "$(rate_ratio quoll floor "$what")"
+      "$(rate_ratio quoll stub "$what")"
   done
 }
 
@@ -136,8 +136,8 @@ one_part() {
 tls_part() {
   local kind
   for kind in "${products[@]}"; do start_with_tls "$kind" ssl.clientAuth=none; done
-  start_floor floor -T "$work/server.pem"
-  secure_port[floor]=${port[floor]}
+  start_stub stub -T "$work/server.pem"
+  secure_port[stub]=${port[stub]}
   measure load_with_tls "${loads[@]}"
 }
 
@@ -157,22 +157,22 @@ quorum_part() {
   local kinds=(quoll secure)
   begin_all quoll
   begin_all secure "${quorum_tls[@]}"
-  start_floor floor-3 -i
-  start_floor floor-2 -i
-  start_floor floor-1 -f "127.0.0.1:${port[floor-2]}" -f "127.0.0.1:${port[floor-3]}"
+  start_stub stub-3 -i
+  start_stub stub-2 -i
+  start_stub stub-1 -f "127.0.0.1:${port[stub-2]}" -f "127.0.0.1:${port[stub-3]}"
   measure load_all set-500 set-30
-  kinds=(floor quoll secure)
+  kinds=(stub quoll secure)
   measure load_all lone-write
 }
 
 events_part() {
   local kind tls=''
   for kind in "${products[@]}"; do begin_all_with_tls "$kind" ssl.clientAuth=none; done
-  start_floor floor
+  start_stub stub
   measure load_follower events-plain-{100,10000}
-  end_one floor
-  start_floor floor -T "$work/server.pem"
-  secure_port[floor]=${port[floor]} tls=1
+  end_one stub
+  start_stub stub -T "$work/server.pem"
+  secure_port[stub]=${port[stub]} tls=1
   measure load_follower events-tls-{100,10000}
 }
 
@@ -189,18 +189,18 @@ products=("${kinds[@]}")
 if [[ ${parts[*]} =~ tls|secure|quorum|events ]]; then make_certificates; fi
 if [[ ${parts[*]} =~ tls|secure|events ]]; then
   compile zkload bench/load/*.c -DWITH_TLS -lssl -lcrypto
-  compile floor bench/floor/*.c -DWITH_TLS -lssl -lcrypto
+  compile stub bench/stub/*.c -DWITH_TLS -lssl -lcrypto
 fi
 
 # Each run opens its own sessions. With more than 100 of them, TLS handshakes would take longer than the loads.
 for part in "${parts[@]}"; do
   say "$part"
   case $part in
-    one) run_part one applications rate_table floor "${products[@]}" ;;
-    tls) sessions=100 run_part tls applications-tls rate_table floor "${products[@]}" ;;
+    one) run_part one applications rate_table stub "${products[@]}" ;;
+    tls) sessions=100 run_part tls applications-tls rate_table stub "${products[@]}" ;;
     three) run_part three applications-three rate_table "${products[@]}" ;;
     secure) sessions=100 run_part secure applications-secure rate_table "${products[@]}" ;;
-    quorum) run_part quorum quorum quorum_tables floor quoll secure ;;
-    events) run_part events events events_table floor "${products[@]}" ;;
+    quorum) run_part quorum quorum quorum_tables stub quoll secure ;;
+    events) run_part events events events_table stub "${products[@]}" ;;
   esac
 done

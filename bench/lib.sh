@@ -1,6 +1,6 @@
 # Functions for the other scripts: build, start and stop the servers, and write tables into the page.
 # Source it in the repository's root. If QUOLL names a program, the scripts measure it and do not build Quoll.
-# A kind is floor, apache, quoll, secure (Quoll with sslQuorum), or embedded (Quoll inside an application). Apache's
+# A kind is stub, apache, quoll, secure (Quoll with sslQuorum), or embedded (Quoll inside an application). Apache's
 # server is the 3.9 that APACHE_39_CLASSPATH names, with Netty, or else Debian's package.
 # The kinds baseline, control and current are the builds of Quoll that pairs.sh compares.
 # A server has the name of its kind; in an ensemble, its number follows, as in quoll-2.
@@ -90,7 +90,7 @@ build_all() {
   mkdir "$work/bin"
   compile zkload bench/load/*.c
   compile zkscale bench/zkscale.c
-  compile floor bench/floor/*.c
+  compile stub bench/stub/*.c
 }
 
 build_dotnet_benchmarks() { # sets ${dotnet_benchmarks[@]}. QUOLL_BENCHMARKS can name a built Quoll.Benchmarks.dll.
@@ -121,11 +121,11 @@ circumstances() {
     "Quoll ${version%+*}${quick:+; a quick run}._"
 }
 
-name_of() { case $1 in floor) echo floor ;; secure) echo 'Quoll with `sslQuorum`' ;; *) echo "${1^}" ;; esac; }
+name_of() { case $1 in stub) echo stub ;; secure) echo 'Quoll with `sslQuorum`' ;; *) echo "${1^}" ;; esac; }
 
 configure() { # server [setting...]: sets ${port[..]}
   local home=$work/$1 kind=${1%-*} number=0
-  local -A first_port=([floor]=29100 [apache]=29200 [secure]=29400 [quoll]=29600 [embedded]=29800
+  local -A first_port=([stub]=29100 [apache]=29200 [secure]=29400 [quoll]=29600 [embedded]=29800
     [baseline]=29450 [control]=29500 [current]=29550)
   [ "$1" = "$kind" ] || number=${1#*-}
   port[$1]=$((first_port[$kind] + number))
@@ -139,10 +139,10 @@ debian_jars() { printf '/usr/share/java/%s.jar\n' "$@" | paste -sd:; }
 
 apache_classes() { echo "${APACHE_39_CLASSPATH:-$(debian_jars zookeeper slf4j-simple netty-codec)}"; }
 
-launch() { # a configured server, then options for a floor or an application: sets ${pid[..]} and $began
+launch() { # a configured server, then options for a stub or an application: sets ${pid[..]} and $began
   local home=$work/$1 kind=${1%-*} command
   case $kind in
-    floor) command=("$work/bin/floor" -s 100 -d "${@:2}" "${port[$1]}" "$home/log") ;;
+    stub) command=("$work/bin/stub" -s 100 -d "${@:2}" "${port[$1]}" "$home/log") ;;
     quoll | secure | baseline | control | current) command=("$quoll" serve "$home/zoo.cfg") ;;
     embedded)
       command=("${QUOLL_EMBEDDED_HOST:-artifacts/bin/Quoll.EmbeddedHost/release/Quoll.EmbeddedHost}" "${@:2}"

@@ -23,7 +23,7 @@ await_mode() { # server mode...: until it serves as one of these
   done
 }
 
-start_floor() { # server option...
+start_stub() { # server option...
   local deadline=$((SECONDS + 180))
   configure "$1"
   launch "$@"
@@ -70,7 +70,7 @@ addresses_of() { ports_of "$1" | sed 's/[0-9]\+/127.0.0.1:&/g'; }
 # The first session goes to the leader, so that a lone session takes the same route in each ensemble.
 leader_first() { # kind: prints the names of its servers
   local leader=1 i
-  [ "$1" = floor ] || leader=$(leader_of "$1")
+  [ "$1" = stub ] || leader=$(leader_of "$1")
   for i in 0 1 2; do echo "$1-$(((${leader:?no server leads} - 1 + i) % 3 + 1))"; done
 }
 

@@ -1,4 +1,4 @@
-/* Buffers, frames and sockets, for clients and for the floor. */
+/* Buffers, frames and sockets, for clients and for the stub. */
 #include "protocol.h"
 #include "system.h"
 #include "tls.h"

@@ -1,4 +1,4 @@
-/* As much of the ZooKeeper client protocol as the load generators and the floor need.
+/* As much of the ZooKeeper client protocol as the load generators and the stub need.
  * A frame is a length and that many bytes. A pointer to a frame points behind the length. */
 #pragma once
 #include <arpa/inet.h>

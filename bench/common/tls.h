@@ -1,4 +1,4 @@
-/* TLS 1.3 for clients and for the floor. Only a program that is compiled with WITH_TLS has it, and needs OpenSSL. */
+/* TLS 1.3 for clients and for the stub. Only a program that is compiled with WITH_TLS has it, and needs OpenSSL. */
 #pragma once
 #include "protocol.h"
 

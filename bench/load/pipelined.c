@@ -17,7 +17,7 @@ typedef struct {
     int outstanding;
     bool awaits_room; /* The socket's send buffer is full. */
 
-    /* Indexed by xid, because the floor answers a read before an earlier write. */
+    /* Indexed by xid, because the stub answers a read before an earlier write. */
     double issued_at[MAX_OUTSTANDING];
     bool is_write[MAX_OUTSTANDING];
 } Session;

@@ -1,7 +1,7 @@
 /* The main thread: accepts connections, receives requests, and sends the replies after each event. */
 #define _GNU_SOURCE
 #include "../common/tls.h"
-#include "floor.h"
+#include "stub.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -41,7 +41,7 @@ static void accept_client(int listener) {
         fail_with_errno("cannot accept a connection");
     }
     if (socket >= MAX_SOCKETS)
-        fail("the floor has more than %d sockets", MAX_SOCKETS);
+        fail("the stub has more than %d sockets", MAX_SOCKETS);
     if (socket > highest_socket)
         highest_socket = socket;
 

@@ -1,20 +1,20 @@
-/* floor: the least that a server must do for the loads of zkload. It has sockets and a log, but no znodes or checks.
+/* stub: the least that a server must do for the loads of zkload. It has sockets and a log, but no znodes or checks.
  * A read gets a canned reply. A change gets one after it has been synced to the log.
- * The floor trusts its clients, and listens only on loopback.
- * Build: cc -O2 -pthread -o floor with all C files of bench/floor and bench/common.
+ * The stub trusts its clients, and listens only on loopback.
+ * Build: cc -O2 -pthread -o stub with all C files of bench/stub and bench/common.
  * For TLS, add -DWITH_TLS -lssl -lcrypto. */
 #include "../common/tls.h"
-#include "floor.h"
+#include "stub.h"
 
 #include <stdio.h>
 #include <unistd.h>
 
 static const char usage[] =
-    "usage: floor [options] PORT LOGFILE\n"
+    "usage: stub [options] PORT LOGFILE\n"
     "  -s BYTES         the data in the reply to a read (1024)\n"
     "  -d               writes the log in whole blocks, past the page cache (O_DIRECT)\n"
     "  -i               syncs the log on the main thread, which is fastest for a lone write\n"
-    "  -f ADDRESS:PORT  replicates changes to this running floor; give it twice for three servers. Implies -i.\n"
+    "  -f ADDRESS:PORT  replicates changes to this running stub; give it twice for three servers. Implies -i.\n"
     "  -T FILE          uses TLS 1.3 for clients, with the key and certificate of this PEM file\n";
 
 enum { MAX_DATA_BYTES = 16 << 20 };

@@ -2,7 +2,7 @@
  * creates and deletes there change the length of one encoded list, and fire its watches.
  * A persistent watch gets an event for each change of any znode's data. */
 #define _GNU_SOURCE
-#include "floor.h"
+#include "stub.h"
 
 enum { MAX_MEMBERS = 100000, SESSION_TIMEOUT_MILLISECONDS = 30000, SESSION_ID_SIZE = 8 };
 

@@ -1,4 +1,4 @@
-/* What the parts of the floor share. main.c has the usage. */
+/* What the parts of the stub share. main.c has the usage. */
 #pragma once
 #include "../common/protocol.h"
 #include "../common/system.h"

@@ -1,6 +1,6 @@
 /* The log. A second thread writes and syncs one group of changes, while the main thread gathers the next group. */
 #define _GNU_SOURCE
-#include "floor.h"
+#include "stub.h"
 
 #include <fcntl.h>
 #include <pthread.h>
@@ -41,7 +41,7 @@ static void write_and_sync(const uint8_t *bytes, size_t length) {
 
 static void write_whole_blocks(const Buffer *records) {
     if (records->length > STAGING_SIZE)
-        fail("a group of changes has more than %d bytes; run the floor without -d", STAGING_SIZE);
+        fail("a group of changes has more than %d bytes; run the stub without -d", STAGING_SIZE);
     size_t blocks = (records->length + BLOCK_SIZE - 1) / BLOCK_SIZE;
     memcpy(staging, records->bytes, records->length);
     write_and_sync(staging, blocks * BLOCK_SIZE);

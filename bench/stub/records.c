@@ -1,6 +1,6 @@
 /* Sends replies with TLS. Each reply ends a record, as with the real servers, and several records share one send. */
 #include "../common/tls.h"
-#include "floor.h"
+#include "stub.h"
 
 #ifdef WITH_TLS
 

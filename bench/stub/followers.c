@@ -1,5 +1,5 @@
-/* Replication. The followers are other floors, and the leader is their client. It sends no commits. */
-#include "floor.h"
+/* Replication. The followers are other stubs, and the leader is their client. It sends no commits. */
+#include "stub.h"
 
 #include <sys/epoll.h>
 
@@ -18,7 +18,7 @@ static long committed;
 
 void add_follower(const char *address) {
     if (follower_count == MAX_FOLLOWERS)
-        fail("the floor takes at most %d followers", MAX_FOLLOWERS);
+        fail("the stub takes at most %d followers", MAX_FOLLOWERS);
     if (follower_count == 0)
         poller = create_poller();
     Follower *follower = &followers[follower_count++];
