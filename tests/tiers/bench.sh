@@ -13,7 +13,7 @@ done
 [ $# -eq 0 ] || bench_steps=("$@")
 bench_program=${QUOLL:-$logs/native/quoll}
 bench_packages=(
-  "${compilers[@]}" valgrind openssl libssl-dev curl iproute2 procps python3-kazoo nghttp2-client
+  "${compilers[@]}" valgrind openssl libssl-dev curl iproute2 procps python3-kazoo
   zookeeper libslf4j-java default-jdk-headless libcurator-recipes-java libzookeeper-mt-dev libzookeeper-st2
 )
 
@@ -26,7 +26,6 @@ why_no_bench_step() {
   case $1 in
     release) has_last_release 2> /dev/null || echo "this checkout lacks the commit $last_release" ;;
     clickhouse) command -v npm > /dev/null || echo "this machine lacks npm" ;;
-    etcd) command -v etcd > /dev/null || echo "this machine lacks etcd, and micromamba to fetch it" ;;
     conditions) unshare --net true 2> /dev/null || echo "it needs the right to create network namespaces" ;;
   esac
 }
@@ -52,7 +51,6 @@ run_bench_tier() {
     leave_out "the benchmarks" "  because this machine lacks $missing"
     return
   fi
-  install_from_conda etcd etcd
   [ -n "${QUOLL:-}" ] || run_part bench-program publish_native . "$logs/native"
   for step in "${bench_steps[@]}"; do run_bench_step "$step"; done
 }
