@@ -153,7 +153,7 @@ public class TidyTests
     // A star stands for the rest of a name.
     [Theory]
     [InlineData("SECURITY.md")]
-    [InlineData("docs/internals/apache-bugs.md")]
+    [InlineData("tests/apache-bugs.md")]
     [InlineData("docs/start/differences.md")]
     [InlineData("docs/start/guarantees.md")]
     public void Every_test_that_a_page_names_exists(string path)

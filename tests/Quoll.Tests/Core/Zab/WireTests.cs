@@ -7,7 +7,7 @@ namespace Quoll.Tests.Core.Zab;
 
 /// <summary>
 /// Packets that were sent to Apache's servers, with what a follower should do. The numbers are those of
-/// <c>docs/internals/apache-bugs.md</c>.
+/// <c>tests/apache-bugs.md</c>.
 /// </summary>
 public sealed class WireTests
 {
