@@ -97,7 +97,7 @@ table() {
       "$(calc "$(of embedded "$what" rounds_per_s)" %.0f)" "$(calc "$share" %.2f)"
   done
   row "memory that an idle member and its client add" "" "$(megabytes "$added")" ""
-  row "longest write with 500 blocked threads in each copy" "" \
+  row "longest write with 500 blocked threads in each instance" "" \
     "$(field "$(cat "$work/embedded.starved.lines")" ms | sort -n | tail -n 1) ms" ""
   row "elections meanwhile" "" "$elections" ""
 }
