@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the tests. docs/internals/testing.md describes the tiers; tests/tiers has their steps.
+# Runs the tests. docs/internals/testing.md and tests/README.md describe the tiers; tests/tiers has their steps.
 set -euo pipefail
 cd "$(dirname "$0")"
 

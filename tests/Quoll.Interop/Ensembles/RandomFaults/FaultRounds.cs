@@ -121,7 +121,7 @@ internal sealed class FaultRounds
         await UntilWorkGoesOnAsync($"the time after the repair of {name}", Stopwatch.GetTimestamp());
         return active[0].HasEffect;
 
-        // In these cases, a server keeps clients that it cannot serve ("Random faults" in docs/internals/testing.md).
+        // In these cases, a server keeps clients that it cannot serve ("Random faults" in tests/README.md).
         bool MayBlockWork(Fault fault) => fault.Kind switch
         {
             FaultKind.FullDisk => HasApache,

@@ -1,6 +1,6 @@
 namespace Quoll.Interop.Ensembles.RandomFaults;
 
-/// <summary>Judges whether the job and the lock go on. "Random faults" in the manual derives the limit.</summary>
+/// <summary>Judges whether the job and the lock go on. "Random faults" in tests/README.md derives the limit.</summary>
 internal static class Progress
 {
     /// <summary>
