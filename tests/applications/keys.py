@@ -1,11 +1,11 @@
-"""The checklist's renewal and revocation, in the order of the steps that `quoll init` prints."""
+"""The manual's renewal and revocation, in the order of the steps that `quoll init` prints."""
 
 import re
 from collections.abc import Callable
 from contextlib import closing
 from http.client import HTTPConnection
 
-from ensemble import PATIENCE_SECONDS, say
+from ensemble import PATIENCE_SECONDS, say, shown
 from owners import KeyOwner
 
 # The first certificates last 365 days, so the servers' metrics tell the renewed ones from them.
@@ -67,7 +67,8 @@ class Operator:
 
     def revoke(self) -> None:
         ensemble = self.ensemble
-        command, try_old_key = (each.replace("billing", "app") for each in ensemble.checklist("Lock out a stolen key"))
+        blocks = shown("operate/tls.md", "Lock out a stolen key", "sh", ensemble.hosts)
+        command, _, try_old_key = (each.replace("billing", "app") for each in blocks)
 
         def admits(client: str, host: str) -> bool:
             return ensemble.ask(ensemble.folder / client, "health", "--ready", hosts=[host]).returncode == 0

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # The machines zk1 to zk5 of the manual. Each has its own systemd, network, configuration and data, and they share all
-# other files. A scene runs on zk1, and the others are containers in it. Scripts stand for sudo and ssh.
+# other files. A scene runs on zk1, and the others are containers in it. Scripts stand for sudo, ssh and scp.
 . tests/platforms/nspawn.sh
 own_folders="/etc/quoll /var/lib/quoll /var/lib/zookeeper /tmp"
 program=artifacts/publish/Quoll.Cli/release/quoll
@@ -27,6 +27,13 @@ prepare_network() {
 #!/bin/bash
 trap '' TERM
 exec nsenter --target="$(< "/machines/$1/pid")" --all --wdns="$PWD" env --default-signal=TERM "${@:2}"
+END
+  # It copies only from this machine's /mnt, which all machines share.
+  install /dev/stdin /usr/bin/scp <<'END'
+#!/bin/bash -e
+[ "$1" != -r ] || { recursive=-r; shift; }
+[ $# = 2 ]
+exec ssh "${2%%:*}" cp $recursive "$(realpath "$1")" "./${2#*:}"
 END
   # After an upgrade of the shared files, the needrestart of zk1 would reboot the other machines.
   install -D --mode=644 /dev/stdin /etc/needrestart/conf.d/machines.conf <<'END'

@@ -46,6 +46,24 @@ run() {
   as_shown "$block" . "$block"
 }
 
+# Usage: borrow PAGE TEXT, where PAGE is a path such as operate/tls.
+# Like take, for a block of another page than the scene's. A scene can borrow a block several times.
+borrow() {
+  local folder file
+  folder=$(mktemp --directory --tmpdir=/mnt)
+  mkdir "$folder"/{waiting,shown,samples}
+  python3 /mnt/quoll/tests/platforms/package/blocks.py "$folder" "/mnt/quoll/docs/$1.md"
+  file=$(grep -rlF -- "$2" "$folder/waiting" | sort --version-sort | sed -n 1p)
+  find "$folder/shown" -name "${file##*/}" -exec cp {} /mnt/shown ';'
+  echo "$file"
+}
+
+# Usage: run_from PAGE TEXT
+run_from() {
+  block=$(borrow "$1" "$2")
+  as_shown "$block" . "$block"
+}
+
 # Usage: repeat_on MACHINE. Runs the last block there.
 repeat_on() { ssh "$1" bash -e -o pipefail "$block"; }
 

@@ -9,8 +9,7 @@ chmod 755 "$files"
 mkdir -p "$files"/{waiting,shown,samples,quoll/{new,old}}
 cp "$2" "$files/quoll/new"
 cp "$3" "$files/quoll/old"
-cp --recursive --parents tests/{platforms,Quoll.Interop/Manual} packaging/service/zoo.cfg docs/operate/restarts.md \
-  "$files/quoll"
+cp --recursive --parents tests/{platforms,Quoll.Interop/Manual} packaging/service/zoo.cfg docs/operate "$files/quoll"
 if [[ $4 == archive* ]]; then
   cp "${2%/*}"/quoll-*-linux-"$(dpkg --print-architecture)".tar.gz "$files/quoll/new"
   cp "${3%/*}"/quoll-*-linux-"$(dpkg --print-architecture)".tar.gz "$files/quoll/old"

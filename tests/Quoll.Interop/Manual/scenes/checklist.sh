@@ -36,7 +36,7 @@ scene_checklist() {
   curl --silent http://zk2:7000/metrics | grep -E '^peer_connections_without_tls 0'
   [ "$(stat --format=%U:%G:%a /etc/quoll/{server.pem,session-secret} | uniq)" = root:quoll:640 ]
 
-  lock_out_billing "$install"
+  lock_out_billing
   echo '# edited' >> /etc/quoll/zoo.cfg
   run 'prod --renew'
   install_on_all "$install" --renew
@@ -62,21 +62,21 @@ install_on_all() {
   for id in 1 2 3; do ssh "zk$id" bash -ec "$(sed "s/zk1/zk$id/g; s/--new/$2/" "$1")"; done
 }
 
-# Usage: lock_out_billing INSTALL_BLOCK
-# Meanwhile, another application writes under a lock, which it would lose with its session.
+# The steps of tls.md. Meanwhile, another application writes under a lock, which it would lose with its session.
 lock_out_billing() {
   cp -r prod/clients/billing prod/clients/stolen
   cp -r prod/servers/zk1 older-zk1
   as_client app quoll lock /app/lock -- sh -ec 'until test -e locked-out; do quoll put /app/load x; done' &
   local writer=$!
   eventually as_client app quoll get /app/load
-  run '--revoke'
-  install_on_all "$1" --renew
+  run_from operate/tls --revoke
+  run_from operate/tls 'install.sh --renew'
   for id in 1 2 3; do eventually fails as_client stolen quoll health --ready --server "zk$id:2281"; done
   touch locked-out
   wait $writer
   quoll doctor | shows 'reject the same revoked certificates'
-  fails run old-billing/client.cfg
+  block=$(borrow operate/tls old-billing/client.cfg)
+  fails . "$block"
   sh older-zk1/install.sh --renew | shows 'no new revoked key'
   systemctl restart quoll
   serve_securely
