@@ -54,7 +54,7 @@ scenario_archive_migration() {
 }
 
 install_beside_apache() {
-  follow install
+  follow install migration
   sed -i "s#/opt/zookeeper#$apache_home#" /mnt/{waiting,samples}/*
   hide_package_manager
   unpack_apache $apache_home
@@ -79,8 +79,8 @@ migrate() {
   sudo -u zookeeper quoll doctor $apache_home/conf/zoo.cfg --replay --offline
   systemctl disable --now zookeeper
   run 'ln -s'
-  sample install ReadWritePaths | edit_service quoll
-  sample install ReadWritePaths | sed 2q | edit_service quoll-backup
+  sample migration ReadWritePaths | edit_service quoll
+  sample migration ReadWritePaths | sed 2q | edit_service quoll-backup
   run 'enable --now quoll quoll-backup.timer'
   check_writer
   served_by quoll before

@@ -19,7 +19,8 @@ fi
 
 # The manual builds the package in the command that installs it. Here, it must install the given one.
 printf '#!/bin/sh\nls /mnt/quoll/new/*.deb\n' | install -D /dev/stdin "$files/quoll/packaging/deb/build.sh"
-python3 tests/platforms/package/blocks.py "$files" docs/start/install.md docs/operate/{checklist,security,upgrade}.md
+python3 tests/platforms/package/blocks.py "$files" docs/start/{install,migration}.md \
+  docs/operate/{checklist,security,upgrade}.md
 
 timeout 15m tests/platforms/cage.sh tests/platforms/boot.sh "$1" "$files" \
   bash /mnt/quoll/tests/platforms/package/scenarios.sh "$4"

@@ -13,8 +13,8 @@ set -e
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_MODE=a
 reboot_code=133
 
-# Usage: follow PAGE. From now on, "run" finds only the blocks of that page.
-follow() { find /mnt/waiting -type f ! -name "$1.md:*" -delete; }
+# Usage: follow PAGE [PAGE]. From now on, "run" finds only the blocks of these pages.
+follow() { find /mnt/waiting -type f ! -name "$1.md:*" ! -name "${2:-$1}.md:*" -delete; }
 
 property() { systemctl show --value --property="$1" quoll; }
 

@@ -34,7 +34,7 @@ discard_takeover() {
 }
 
 scenario_takeover() {
-  follow install
+  follow install migration
   install_apache
   start_writer localhost
   run 'apt install' 2>&1 | shows 'The service is disabled'
@@ -61,7 +61,7 @@ scenario_takeover() {
 
 scenario_takeover_dependents() {
   [ ! -e /root/rebooted ] || { dependents_after_reboot; return; }
-  follow install
+  follow install migration
   install_apache
   dpkg --install new/*.deb
   application broker Requires zookeeper

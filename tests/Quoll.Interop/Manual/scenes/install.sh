@@ -12,7 +12,7 @@ scene_install() {
   quoll get /kept | shows yes
   run 'enable --now quoll-backup.timer'
 
-  # The same machine with Debian's ZooKeeper in place of Quoll's server.
+  # The same machine with Debian's ZooKeeper in place of Quoll's server, for the takeover of migration.md.
   systemctl disable --now quoll
   rm -rf /var/lib/{quoll,zookeeper}/version-2
   printf '%s\n' dataDir=/var/lib/zookeeper clientPort=2181 admin.enableServer=false preAllocSize=64 \
@@ -26,11 +26,11 @@ scene_install() {
   serves zk1
   quoll create /app apache
 
-  run take-over
-  run 'quoll ls'
+  run_from start/migration take-over
+  run_from start/migration 'quoll ls'
   quoll set /app quoll
-  run before-quoll
-  run 'start zookeeper'
+  run_from start/migration before-quoll
+  run_from start/migration 'start zookeeper'
   serves zk1
   [ -z "$(pgrep -x quoll || true)" ]
   quoll get /app | shows quoll
