@@ -26,7 +26,9 @@ prepare_network() {
   install /dev/stdin /usr/bin/ssh <<'END'
 #!/bin/bash
 trap '' TERM
-exec nsenter --target="$(< "/machines/$1/pid")" --all --wdns="$PWD" env --default-signal=TERM "${@:2}"
+[ "$1" != -t ] || shift
+exec nsenter --target="$(< "/machines/$1/pid")" --all --wdns="${remote_home:-$PWD}" \
+  env --default-signal=TERM "${@:2}"
 END
   # It copies only from this machine's /mnt, which all machines share.
   install /dev/stdin /usr/bin/scp <<'END'

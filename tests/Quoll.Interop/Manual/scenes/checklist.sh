@@ -18,7 +18,8 @@ scene_checklist() {
   cp -r prod/clients/admin .
   as_client app quoll create /app/config hello
   quoll delete /app/config --server zk1:2281
-  confirm undelete
+  sudo quoll undelete /app/config --client-configuration admin/client.cfg --yes
+  rm -r admin
   as_client app quoll get /app/config | shows hello
   run curl
   ask_console admin / | shows '<title>'
@@ -53,6 +54,19 @@ scene_checklist() {
   restore_first_backup
   refuse_stolen_key
   sudo quoll doctor /etc/quoll/zoo.cfg
+}
+
+# Sets up the checklist's ensemble for another page's scene, with the znode /kept, and leaves the checklist's shell.
+# From now on, ssh and scp begin in a folder of the other machine's own, where the workstation's files are missing.
+init_ensemble() {
+  machines 1 2 3
+  run_from operate/checklist --servers
+  install_on_all "$(borrow operate/checklist install.sh)" --new
+  serve_securely
+  run_from operate/checklist 'export QUOLL_SERVER'
+  run_from operate/checklist setAcl
+  quoll create /kept yes
+  export remote_home=/tmp
 }
 
 # Usage: install_on_all BLOCK OPTION. Copies the servers' folders, and runs the block with that option on each server.

@@ -1,13 +1,13 @@
 # shellcheck shell=bash
 scene_restarts() {
-  ensemble
-  quoll leader 3 --auth digest:super:PASSWORD
-  serves zk1 zk2 zk3
-  run QUOLL_SERVER
-  run --can-stop
-  have_kept zk1 zk2 zk3
+  init_ensemble
+  quoll leader 3
+  serve_securely
   run 'quoll leader'
-  quoll status --server zk2 | shows leader
-  serves zk1 zk2 zk3
+  run --can-stop
+  have_kept zk{1,2,3}:2281
+  run 'quoll leader 2'
+  quoll status --server zk2:2281 | shows leader
+  serve_securely
   run 'quoll balance'
 }
