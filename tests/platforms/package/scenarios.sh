@@ -245,29 +245,27 @@ scenario_upgrade() {
   follow upgrade
   share_package old
   ensemble
+  keep_program_on_workstation
+  export QUOLL_SERVER=zk1:2181,zk2:2181,zk3:2181
   start_writer zk1,zk2,zk3
   local process
   process=$(property MainPID)
   run quoll-backup
-  run ./new/ | shows 'still runs the version before'
+  run new/ | shows 'still runs the version before'
   needrestart -l -r a 2>&1 | grep -A 5 'being deferred' | shows quoll.service
   has_property MainPID "$process"
   reload_units
-  for id in 1 2 3; do
-    eventually quoll status --can-stop $id --server zk1,zk2,zk3
-    ssh zk$id sudo systemctl restart quoll
-  done
+  roll zk1 zk2 zk3
   ensemble_runs new
   await_writes
   systemctl start quoll-backup
   quoll backup verify /var/backups/quoll
 
-  run 'cp /usr/bin/quoll'
-  run ./old/
+  run old/
   reload_units
-  restart_with_newer_program
+  roll zk1 zk2 zk3
   ensemble_runs old
-  run 'quoll-new status'
+  quoll status --all
   check_writer
 }
 

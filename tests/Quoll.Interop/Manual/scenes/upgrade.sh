@@ -7,22 +7,25 @@ scene_upgrade() {
   dpkg-deb -Znone --build /tmp/old old
   dpkg --install old/*.deb
   systemctl stop quoll
-  ensemble
+  keep_program_on_workstation
+  init_ensemble
   run quoll-backup
-  run ./new/ | shows 'over (0.0.1)'
-  serves zk1 zk2 zk3
+  run new/ | shows 'over (0.0.1)'
+  roll zk{1,2,3}:2281
   run 'quoll status'
-  run 'cp /usr/bin/quoll'
-  run ./old/ | shows 'Setting up quoll (0.0.1)'
-  restart_with_newer_program
-  have_kept zk1 zk2 zk3
-  run 'quoll-new status'
+  run old/ | shows 'Setting up quoll (0.0.1)'
+  roll zk{1,2,3}:2281
+  run 'quoll status'
 }
 
-# Runs the loop of restarts.md, changed as the steps of a downgrade say.
-restart_with_newer_program() {
-  local loop
-  loop=$(sed -n '/^ *for id in/,/^ *done$/p' docs/operate/restarts.md)
-  [[ $loop == *'until quoll status --can-stop'* ]]
-  QUOLL_SERVER=zk1:2181,zk2:2181,zk3:2181 bash -ec "${loop/until quoll/until ./quoll-new}"
+# The workstation is also zk1, whose program a downgrade replaces.
+keep_program_on_workstation() {
+  dpkg-deb --extract new/*.deb /mnt/workstation
+  PATH=/mnt/workstation/usr/bin:$PATH
+}
+
+# Usage: roll SERVER... Runs the loop of restarts.md.
+roll() {
+  run_from operate/restarts --can-stop
+  have_kept "$@"
 }
