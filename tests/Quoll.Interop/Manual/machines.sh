@@ -98,6 +98,14 @@ machines() {
   done
 }
 
+# Usage: erase ID... Stops the servers, and leaves their machines without configuration and data.
+erase() {
+  local id
+  for id; do
+    ssh "zk$id" sh -ec 'systemctl stop quoll; systemctl reset-failed; rm -r /etc/quoll/* /var/lib/quoll/*'
+  done
+}
+
 standalone() {
   machines 1
   systemctl start quoll
@@ -110,7 +118,7 @@ lines_of() {
 
 # Starts a server that knows itself and the servers 1 to 3. The password of its superuser is PASSWORD.
 member() {
-  machines "$1"
+  [ -e "/machines/zk$1/pid" ] || machines "$1"
   echo "$1" > "/machines/zk$1/var/lib/quoll/myid"
   {
     grep -v ^clientPortAddress packaging/service/zoo.cfg

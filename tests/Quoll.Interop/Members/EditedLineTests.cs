@@ -34,7 +34,7 @@ public sealed class EditedLineTests
         await scribes.FinishAsync(Three.All);
     });
 
-    /// <summary>The procedure in change-members.md.</summary>
+    /// <summary>The procedure in other-setups.md.</summary>
     [Fact]
     public Task A_machine_is_replaced_by_one_with_another_address() => Site.RunAsync(async site =>
     {

@@ -8,7 +8,7 @@ public sealed class GrowingTests
 {
     private static readonly ServerList Three = ServerList.Of(3);
 
-    /// <summary>The procedure in change-members.md has the leader last.</summary>
+    /// <summary>The procedure in other-setups.md has the leader last.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -55,7 +55,7 @@ public sealed class GrowingTests
         Assert.Contains("old", await site.NamesAsync(3));
     });
 
-    /// <summary>The procedure in change-members.md.</summary>
+    /// <summary>The procedure in other-setups.md.</summary>
     [Theory]
     [EachServer]
     public Task A_standalone_server_becomes_an_ensemble(ServerKind kind) => Site.RunAsync(kind, async site =>

@@ -3,7 +3,7 @@ using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Members;
 
-/// <summary>The procedures in change-members.md that change an ensemble with <c>reconfigEnabled=true</c>.</summary>
+/// <summary>The procedures in other-setups.md that change an ensemble with <c>reconfigEnabled=true</c>.</summary>
 [Trait("server", "Quoll")]
 public sealed class ReconfiguredTests
 {

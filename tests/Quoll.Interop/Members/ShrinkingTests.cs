@@ -7,7 +7,7 @@ public sealed class ShrinkingTests
 {
     private static readonly ServerList Three = ServerList.Of(3);
 
-    /// <summary>The procedure in change-members.md.</summary>
+    /// <summary>The procedure in other-setups.md.</summary>
     [Fact]
     public async Task A_mixed_ensemble_shrinks_under_a_leader_that_stays()
     {

@@ -105,7 +105,7 @@ public sealed class NewMachineTests(TestRealm realm) : IClassFixture<TestRealm>,
         });
     }
 
-    /// <summary>As in change-members.md: two new servers would be a quorum, and would elect each other.</summary>
+    /// <summary>As in other-setups.md: two new servers would be a quorum, and would elect each other.</summary>
     [Fact]
     public async Task Without_reconfig_an_ensemble_of_one_grows_to_three()
     {

@@ -1,10 +1,41 @@
 # shellcheck shell=bash
 scene_change_members() {
-  ensemble
+  init_ensemble
+  erase 3
+  run --replace
+  have_kept zk{1,2,3}:2281
+  ssh zk3 journalctl --identifier={serve,quoll} | shows 'its disk was lost'
   run 'quoll status'
+
+  machines 4
+  run init.cfg
+  run --new
+  run 'tee -a'
+  run 'quoll leader'
+  local restart=$block
+  have_kept zk{1,2,3,4}:2281
+  run 'quoll status'
+  has_members 1 2 3 4
+
+  run 'sed -i'
+  . "$restart"
+  run 'disable --now'
+  have_kept zk{1,2,3}:2281
+  has_members 1 2 3
+  quoll set /kept 'by three'
+
+  change_members_with_reconfig
+}
+
+has_members() { [ "$(quoll config | grep -oP '^server\.\K.' | xargs)" = "$*" ]; }
+
+change_members_with_reconfig() {
+  erase 1 2 3 4
+  unset "${!QUOLL_@}"
+  ensemble
   member 4
   member 5
-  run 'quoll reconfig'
+  run_from reference/other-setups 'quoll reconfig'
   have_kept zk1 zk4 zk5
-  [ "$(quoll config | grep -oP '^server\.\K.' | xargs)" = '1 4 5' ]
+  has_members 1 4 5
 }
