@@ -123,13 +123,13 @@ member() {
   {
     grep -v ^clientPortAddress packaging/service/zoo.cfg
     lines_of 1 2 3 "$1"
-    echo "reconfigEnabled=${reconfig:-true}"
+    echo reconfigEnabled=true
     echo "DigestAuthenticationProvider.superDigest=super:$(printf super:PASSWORD | openssl sha1 -binary | base64)"
   } > "/machines/zk$1/etc/quoll/zoo.cfg"
   ssh "zk$1" systemctl start quoll
 }
 
-# Starts three servers that have the znode /kept. With reconfig=false, their files decide who the members are.
+# Starts three servers without TLS that have the znode /kept.
 ensemble() {
   for id in 1 2 3; do member "$id"; done
   serves zk1 zk2 zk3

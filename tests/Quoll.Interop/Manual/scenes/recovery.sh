@@ -1,46 +1,84 @@
 # shellcheck shell=bash
 scene_recovery() {
-  reconfig=false ensemble
-  quoll leader 3 --auth digest:super:PASSWORD # as on the page
-  serves zk1 zk2 zk3
+  init_ensemble
+  repair_a_corrupt_log
+  continue_with_a_survivor
+  continue_with_a_survivor_that_lacks_a_write
+  continue_with_reconfig
+}
+
+repair_a_corrupt_log() {
+  quoll leader 3 # as on the page
+  have_kept zk{1,2,3}:2281
   systemctl stop quoll
   sed -i s/kept/kepT/ /var/lib/quoll/version-2/log.*
   fails systemctl start quoll
   eventually has_logged 'The file is corrupt, and may contain acknowledged writes' --priority=err
-  eventually quoll leader --server zk2,zk3
+  eventually quoll leader
   run 'quoll leader'
-  run /corrupt
+  run 'version-2 corrupt'
   run 'systemctl start'
-  have_kept zk1 zk2 zk3
+  have_kept zk{1,2,3}:2281
   eventually has_logged 'its disk was lost'
   run 'quoll status'
+}
 
-  run 'quoll rejoin'
-  have_kept zk1
-
-  ssh zk2 systemctl stop quoll
+# Server 2 returns with a new machine, and server 3 with its data.
+continue_with_a_survivor() {
   ssh zk3 systemctl stop quoll
-  run standaloneEnabled
-  local shrink=$block
+  erase 2
+  run 'sed -i'
   run 'systemctl start'
-  have_kept zk1
+  have_kept zk1:2281
   run /recovered
   quoll set /kept alone
-  run 'ssh zk2'
+  ssh zk2 sh "$PWD/prod/servers/zk2/install.sh" --new
   run zoo.cfg.before
-  serves zk1 zk2
+  serves zk{1,2}:2281
   run 'ssh zk3'
-  have_kept zk1 zk2 zk3
-  quoll get /kept --server zk3 | shows alone
+  have_kept zk{1,2,3}:2281
+  for id in 2 3; do quoll get /kept --server "zk$id:2281" | shows alone; done
+}
 
-  # The same with reconfigEnabled=true, where quoll.members overrides zoo.cfg.
-  sed -i s/reconfigEnabled=false/reconfigEnabled=true/ /machines/*/etc/quoll/zoo.cfg
-  for verb in stop start; do
-    for id in 1 2 3; do ssh "zk$id" systemctl "$verb" quoll; done
-  done
-  serves zk1 zk2 zk3
+# Usage: refuses_to_follow MACHINE
+refuses_to_follow() { ssh "$1" journalctl --identifier={serve,quoll} | grep 'this server does not follow the leader'; }
+
+continue_with_a_survivor_that_lacks_a_write() {
+  local id
+  for id in 1 2 3; do ssh "zk$id" systemctl reset-failed; done # systemd allows only five starts in ten seconds
+  systemctl stop quoll
+  serves zk{2,3}:2281
+  quoll create /app/lost missed
+  for id in 2 3; do quoll sync / --server "zk$id:2281"; done
   for id in 2 3; do ssh "zk$id" systemctl stop quoll; done
-  . "$shrink"
+  run_from operate/recovery 'sed -i'
+  systemctl start quoll
+  have_kept zk1:2281
+  run_from operate/recovery /recovered
+  run 'ssh zk2 sudo systemctl'
+  run_from operate/recovery 'mv /etc/quoll/zoo.cfg.before'
+  eventually refuses_to_follow zk2
+
+  begin inspected
+  eventually anonymously quoll health --ready
+  anonymously quoll get /app/lost | shows missed
+  end
+  run 'quoll rejoin'
+  have_kept zk{1,2}:2281
+  fails quoll stat /app/lost
+}
+
+anonymously() { env -u QUOLL_SERVER -u QUOLL_CLIENT_CONFIGURATION "$@"; }
+
+# With reconfigEnabled=true, quoll.members overrides zoo.cfg.
+continue_with_reconfig() {
+  local id
+  erase 1 2 3
+  unset "${!QUOLL_@}"
+  ensemble
+  for id in 2 3; do ssh "zk$id" systemctl stop quoll; done
+  run_from operate/recovery 'sed -i'
+  run_from reference/other-setups standaloneEnabled
   systemctl start quoll
   have_kept zk1
   quoll set /kept again
