@@ -5,6 +5,7 @@ Usage: incidents.py old-tasks     writes a snapshot in which /tasks has children
 """
 
 import socket
+import ssl
 import struct
 import sys
 import time
@@ -39,7 +40,10 @@ def old_tasks() -> bytes:
 
 def leak_watches(host: str) -> None:
     """Sets many watches in one request, as a client does when it reconnects."""
-    with socket.create_connection((host, 2181)) as connection, connection.makefile("rb") as replies:
+    tls = ssl.create_default_context(cafile="prod/ca.pem")
+    tls.load_cert_chain("prod/clients/app/client.pem")
+    connection = tls.wrap_socket(socket.create_connection((host, 2281)), server_hostname=host)
+    with connection, connection.makefile("rb") as replies:
 
         def call(request: bytes) -> bytes:
             connection.sendall(sized(request))
@@ -53,7 +57,7 @@ def leak_watches(host: str) -> None:
         try:
             while call(struct.pack(">ii", -2, PING)):
                 time.sleep(0.5)
-        except ConnectionError:
+        except (ConnectionError, ssl.SSLEOFError):
             print("the server has reset the connection", file=sys.stderr)
 
 

@@ -1,10 +1,13 @@
 # shellcheck shell=bash
 scene_monitoring() {
-  ensemble
+  init_ensemble
+  have_kept zk1:2281
   run 'quoll status'
   run 'quoll top'
   read_the_log
   find_a_lock_holder
+  curl --fail --silent http://zk1:7000/metrics > /dev/null
+  sed -i /^metricsProvider/d /etc/quoll/zoo.cfg
   sample monitoring metricsProvider >> /etc/quoll/zoo.cfg
   systemctl restart quoll
   eventually curl --fail http://zk1:7000/metrics
@@ -14,7 +17,7 @@ read_the_log() {
   eventually has_logged info:
   run journalctl | shows 'info: Quoll'
   run logLevel
-  quoll ls /
+  quoll ls / --server zk1:2281
   eventually has_logged 'session .* created' --priority=debug..debug
 }
 

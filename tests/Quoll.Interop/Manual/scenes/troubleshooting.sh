@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 scene_troubleshooting() {
   ensemble_with_old_tasks
+  run 'quoll doctor'
   run 'sudo quoll doctor'
-  run 'quoll doctor --server'
   delete_old_children
   end_a_flood_of_watches
   release_a_stuck_lock
@@ -12,14 +12,19 @@ incident() { python3 tests/Quoll.Interop/Manual/incidents.py "$@"; }
 
 ensemble_with_old_tasks() {
   local id folder
-  install_files
+  init_ensemble
   incident old-tasks > /mnt/old-tasks
+  for id in 1 2 3; do ssh "zk$id" systemctl stop quoll; done
   for id in 1 2 3; do
     folder=/machines/zk$id/var/lib/quoll/version-2
+    rm -r "$folder"
     install -d -o quoll -g quoll "$folder"
     install -o quoll -g quoll -m 640 /mnt/old-tasks "$folder/snapshot.1"
+    ssh "zk$id" systemctl start quoll
   done
-  ensemble
+  serve_securely
+  run_from operate/checklist setAcl
+  quoll setAcl /tasks x509:CN=app:cdrwa
 }
 
 # Usage: end_session ID_ON_THE_PAGE ID
@@ -32,7 +37,7 @@ delete_old_children() {
   local new
   new=task-$(< /proc/sys/kernel/random/uuid)
   quoll create "/tasks/$new"
-  run 'quoll doctor --server'
+  run 'quoll doctor'
   confirm 'quoll find /tasks'
   quoll ls /tasks | shows "[$new]"
 }
@@ -41,10 +46,10 @@ end_a_flood_of_watches() {
   incident watches zk2 > /mnt/leaker &
   local leaker=$!
   eventually test -s /mnt/leaker
-  run 'quoll doctor --server'
+  run 'quoll doctor'
   end_session 0x2a2c348e00b0007 "$(< /mnt/leaker)"
   wait "$leaker"
-  quoll doctor --server zk1:2181 > /mnt/findings
+  quoll doctor > /mnt/findings
   fails grep -E 'watches|children' /mnt/findings
 }
 
