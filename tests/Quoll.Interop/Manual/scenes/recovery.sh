@@ -66,6 +66,13 @@ continue_with_a_survivor_that_lacks_a_write() {
   run 'quoll rejoin'
   have_kept zk{1,2}:2281
   fails quoll stat /app/lost
+
+  cp -r /machines/zk2/var/lib/quoll/version-2/aside.????????-* discarded
+  quoll serve --set dataDir=discarded --set skipACL=yes --set admin.enableServer=false &
+  eventually anonymously quoll health --ready
+  anonymously quoll get /app/lost | shows missed
+  kill $!
+  wait $!
 }
 
 anonymously() { env -u QUOLL_SERVER -u QUOLL_CLIENT_CONFIGURATION "$@"; }
