@@ -127,7 +127,8 @@ internal static class SupportedKeys
             .Means("Allow `reconfig` to change the members while the ensemble runs."),
         Flag("standaloneEnabled", "true", (c, v) => c with { Peer = c.Peer with { StandaloneEnabled = v } })
             .From(FileOnly)
-            .Means("With `false`, a single server runs in quorum mode instead of standalone mode."),
+            .Means("With `false`, a single server runs in quorum mode instead of standalone mode. A member that has "
+                + "lost its `server.N` entries then refuses to start."),
         Choice("peerType", "participant", ["participant", "observer"], (c, _) => c)
             .From(FileOnly)
             .Means("`participant` or `observer`. The role in the `server.N` entry overrides it, with a warning."),

@@ -36,6 +36,9 @@ internal sealed class FaultRounds
         _excuses = new ApacheExcuses(ensemble);
     }
 
+    /// <summary>The observer runs the last release. Up to 0.2.1724, it stays while its disk hangs.</summary>
+    public bool ObserverIsOlder { get; init; }
+
     private bool HasApache => _ensemble.Servers.Any(server => server.Kind == ServerKind.Apache);
 
     /// <summary>Runs at least this many rounds, and for at least this time. Returns a summary.</summary>
@@ -125,7 +128,7 @@ internal sealed class FaultRounds
         bool MayBlockWork(Fault fault) => fault.Kind switch
         {
             FaultKind.FullDisk => HasApache,
-            FaultKind.StalledDisk => fault.Victim == observer,
+            FaultKind.StalledDisk => fault.Victim == observer && ObserverIsOlder,
             _ => false,
         };
     }
