@@ -156,9 +156,11 @@ public sealed class RecoveredState
     }
 
     /// <summary>Takes the saved record, once the log and all other files are read; null if there is none.</summary>
-    internal void TakeRecord(HistoryRecord? saved)
+    /// <param name="saved">The record.</param>
+    /// <param name="isLogSynced">Without fsync, a short log is usual after a power cut, so it keeps no mark.</param>
+    internal void TakeRecord(HistoryRecord? saved, bool isLogSynced)
     {
-        var record = saved?.ContinuedBy(Snapshot ?? default, Logged, Database.LastWrite)
+        var record = saved?.ContinuedBy(Snapshot ?? default, Logged, isLogSynced ? Database.LastWrite : default)
             ?? new(Logged, default, Members?.VotersText);
         _record = record.Mark < ProvedMark ? record with { Mark = ProvedMark } : record;
     }

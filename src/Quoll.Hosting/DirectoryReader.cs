@@ -17,7 +17,7 @@ internal static class DirectoryReader
         var (state, report) = Load(recovery, files, options);
         report = recovery.Repair(report);
         if (state.IsOfEnsemble)
-            state.TakeRecord(SavedRecord(files));
+            state.TakeRecord(SavedRecord(files), files.Log.ForceSync);
         return (state, report);
     }
 

@@ -13,4 +13,7 @@ internal enum ElectionPhase
 
     /// <summary>The server has a role, and names its leader to those that look.</summary>
     Settled,
+
+    /// <summary>The same, once a quorum has begun the leader's epoch.</summary>
+    Established,
 }

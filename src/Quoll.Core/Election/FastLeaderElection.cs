@@ -101,7 +101,9 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         LoweredFloor = null;
 
         // A server whose voters or leader have left it joins their round: a new one would discard their votes.
-        List<KeyValuePair<long, Notification>> waiting = [.. _receivedEarly, .. _wasDeserted ? _elsewhere : []];
+        // A damaged voter repeats its question, and an old one must not pass for new.
+        var earlier = _elsewhere.Where(said => _wasDeserted && !said.Value.IsOfDamaged);
+        List<KeyValuePair<long, Notification>> waiting = [.. earlier, .. _receivedEarly];
         Round += _wasDeserted ? 0 : 1;
         _wasDeserted = false;
         _receivedEarly.Clear();
@@ -152,7 +154,8 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
 
     public void Avoid(long server, Instant until) => _reachable.Avoid(server, until);
 
-    public void RaiseEpoch(long epoch) => _vote = _vote with { PeerEpoch = epoch };
+    public void RaiseEpoch(long epoch) =>
+        (_phase, _vote) = (ElectionPhase.Established, _vote with { PeerEpoch = epoch });
 
     public void Advance(Instant now)
     {
@@ -231,7 +234,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     {
         if (_phase != ElectionPhase.Voting || _right is not VotingRight.Damaged damaged || !_offers.AreComplete)
             return;
-        var best = _offers.Best(damaged.Remaining);
+        var best = _offers.Best(damaged.Remaining, damaged.Refused);
         if (best.Leader != self && !IsBehind(best))
             return;
         var floor = best with { Leader = self };
@@ -264,13 +267,14 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     private void OnVoter(long from, in Notification received)
     {
         var isLooking = received.State == ServerState.Looking;
-        if (_phase != ElectionPhase.Settled)
+        var hasRole = _phase is ElectionPhase.Settled or ElectionPhase.Established;
+        if (!hasRole)
             members.TakeNomineesOf(from);
 
         // A server's first vote is for itself, and says how far its history reaches, unless it stays out.
         if (isLooking && received.Vote.Leader == from && received.Vote.PeerEpoch != Vote.EpochOfOutsider)
             _histories[from] = received.Vote;
-        if (_phase == ElectionPhase.Settled)
+        if (hasRole)
             OnVoterWhileSettled(from, received);
         else if (_phase == ElectionPhase.Voting)
             OnVoterWhileVoting(from, received);
@@ -285,8 +289,9 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         // Only the rounds of looking servers are compared. A server with a leader sends the round in which it found that
         // leader. It may be older than the round in which this server was elected by votes that arrived late.
         // A damaged voter's question has no round. It supports nobody, and may be waiting for this server's offer.
-        var isOfOlderRound = isLooking && received.Round < Round && !received.IsOfDamaged;
-        if (received.Vote.Leader == self || isOfOlderRound)
+        var isOfOlderRound = isLooking && received.Round < Round;
+        var asksUnprovenLeader = received.IsOfDamaged && _phase == ElectionPhase.Settled;
+        if (received.Vote.Leader == self || (isOfOlderRound && !asksUnprovenLeader))
             _elsewhere.Remove(from);
         else
             _elsewhere[from] = received;
@@ -366,8 +371,9 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         }
         else
         {
+            // A vote that its candidate has not sent may be outdated, too, and would be passed on for ever.
             Round = received.Round + 1;
-            BeginRound(_vote);
+            BeginRound(HistoryOf(_vote.Leader) == _vote ? _vote : _initial);
         }
     }
 
@@ -425,8 +431,8 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     }
 
     // In a later round, the votes that have elected the sender no longer count.
-    private bool Yields(in Notification said) =>
-        said.State == ServerState.Looking && (said.Round > Round || IsBetterVoteForAnother(said.Vote));
+    private bool Yields(in Notification said) => said.State == ServerState.Looking
+        && (said.Round > Round ? _phase == ElectionPhase.Settled : IsBetterVoteForAnother(said.Vote));
 
     private bool IsBetterVoteForAnother(Vote vote) =>
         vote.Leader != _vote.Leader && members.Voters.Contains(vote.Leader) && Better(vote, _vote);

@@ -46,7 +46,8 @@ internal sealed class Offers(long self, Membership members)
     }
 
     /// <summary>The best of this server's own vote, and of those for servers that can be elected.</summary>
-    public Vote Best(Vote own) => _looking.Values.Select(message => message.Vote).Where(IsElectable)
+    public Vote Best(Vote own, IReadOnlyCollection<long> refused) => _looking.Values.Select(message => message.Vote)
+        .Where(vote => IsElectable(vote) && !refused.Contains(vote.Leader))
         .Aggregate(own, (best, vote) => vote.Beats(best) ? vote : best);
 
     /// <summary>The messages, in the order of their rounds.</summary>

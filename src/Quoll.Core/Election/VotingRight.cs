@@ -34,6 +34,11 @@ internal abstract record VotingRight
     /// <param name="Remaining">The history that its files still have.</param>
     public sealed record Damaged(Vote Floor, Vote Remaining) : VotingRight
     {
+        /// <summary>
+        /// The servers that it has refused to follow. They lack even its remaining writes, whatever their votes claim.
+        /// </summary>
+        public IReadOnlyCollection<long> Refused { get; init; } = [];
+
         public override Vote FirstVote(long self)
         {
             Invariant.Holds(Remaining.Leader == self && Remaining.HasHistory && !Remaining.Beats(Floor));

@@ -7,6 +7,7 @@ namespace Quoll.Core.Roles;
 /// <summary>Passes what a member's database shows about its history to the parts that decide whom it follows.</summary>
 internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
 {
+    private readonly HashSet<long> _refused = [];
     private Learner? _reported;
     private Zxid? _writeBeforeMark;
 
@@ -38,6 +39,7 @@ internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
         ensemble.Keeper.Floor = ensemble.Eligibility.IsLost ? null : state.Floor;
         if (isStart && state.MissingWrite is { } write && write > state.LastZxid)
             ensemble.Notices.Add(new Notice(NoticeKind.WritesMissing, ensemble.Self, write.Value, $"{state.LastZxid}"));
+        _refused.Clear();
         (_writeBeforeMark, UndoesLoneRun) = (state.WriteBeforeOnlyMark, false);
         if (state.LoneRun is null)
             ensemble.Keeper.OnLoneRunRemoved();
@@ -113,6 +115,9 @@ internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
     /// <param name="now">The time.</param>
     public void OnRefused(Refusal refusal, Learner learner, long? informant, Instant now)
     {
+        if (ensemble.Keeper.Floor is not null && learner.History!.MasterLacks(ensemble.Keeper.Mark))
+            _refused.Add(learner.Master);
+
         // A quorum of this server's own voters follows that leader, so this server must not win their next election.
         // With the high epoch of a lone run, it would win any later one, too.
         if (refusal.IsEstablished && informant is null)
@@ -137,7 +142,10 @@ internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
         var (self, last, mark) = (ensemble.Self, ensemble.History.Last, floor.Mark);
         return new VotingRight.Damaged(
             new Vote(self, last > mark ? last : mark, Math.Max(ensemble.Epochs.Current, mark.Epoch)),
-            new Vote(self, last, floor.IntactEpochOf(ensemble.Keeper.Table)));
+            new Vote(self, last, floor.IntactEpochOf(ensemble.Keeper.Table)))
+        {
+            Refused = [.. _refused],
+        };
     }
 
     // Apache's leader sends no table, so only its epoch can show that it lacks the writes before the run.

@@ -140,13 +140,29 @@ public sealed class DamagedVoterTests
         Assert.Equal((Own, 4), (_one.Election.Vote, _one.Election.Round));
     }
 
+    // Server 3 may have lost its data, too, and would carry the vote for this server into its own new round.
     [Theory]
-    [InlineData(1, false)]
-    [InlineData(2, true)]
-    public void A_follower_gives_up_an_elected_server_that_votes_in_a_later_round(long round, bool givesUp)
+    [InlineData(2, false)]
+    [InlineData(3, true)]
+    public void Its_new_round_keeps_only_a_vote_that_the_candidate_itself_has_sent(long sender, bool isKept)
+    {
+        _one.Look();
+        _one.Hear(sender, ForThree);
+        _one.Hear(2, Own with { Zxid = Z.Of(2, 20) });
+
+        Assert.Equal((isKept ? ForThree : Own, 2), (_one.Election.Vote, _one.Election.Round));
+    }
+
+    [Theory]
+    [InlineData(1, false, false)]
+    [InlineData(2, false, true)]
+    [InlineData(2, true, false)]
+    public void A_follower_gives_up_an_elected_server_that_votes_in_a_later_round(long round, bool hasLed, bool givesUp)
     {
         _one.Look();
         _one.Election.Settle(ServerState.Following, ForThree);
+        if (hasLed)
+            _one.Election.RaiseEpoch(3);
         _one.Hear(3, new Vote(3, default, 0), round);
 
         Assert.Equal(givesUp, _one.Election.HasLeaderYielded);

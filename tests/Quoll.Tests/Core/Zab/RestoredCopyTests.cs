@@ -2,6 +2,8 @@ using Quoll.Core;
 using Quoll.Core.Election;
 using Quoll.Core.Quorum;
 using Quoll.Core.Zab;
+using Quoll.Hosting;
+using Quoll.Tests.Storage;
 using static Quoll.Tests.Core.Zab.DamagedDisks;
 
 namespace Quoll.Tests.Core.Zab;
@@ -46,6 +48,31 @@ public sealed class RestoredCopyTests
 
         AssertStaysOutWithItsData(ensemble[1]);
         ensemble.Write(2, "/new");
+    }
+
+    // Server 3 was copied during an election. Its vote beats the floor, but both others refuse to follow it.
+    [Fact]
+    public void A_server_whose_epoch_is_newer_than_its_log_does_not_keep_the_others_from_electing()
+    {
+        var second = WithRecord(Intact(4), of: Intact(4), Z.Of(1, 4));
+        using var ensemble = new SteppedEnsemble(Three, Damaged(4, mark: 9), second, Intact(2).Epochs(2, 2));
+        ensemble.Run(15_000);
+
+        Assert.Equal(Four, ensemble.AssertSame());
+    }
+
+    // Without fsync, the logs differ after each power cut, and the servers must recover without an operator.
+    [Theory]
+    [InlineData(true, 4)]
+    [InlineData(false, 0)]
+    public void Only_a_log_with_fsync_keeps_a_mark_for_its_remaining_writes(bool forceSync, int mark)
+    {
+        var files = new ServerFiles(Damaged(4, mark: 9).Disk, LogFiles.Directory, LogFiles.Directory)
+        {
+            Log = new(ForceSync: forceSync),
+        };
+
+        Assert.Equal(mark, (int)DirectoryReader.Read(files, SteppedServer.Options(1, Three)).State.Record.Mark.Counter);
     }
 
     [Fact]
