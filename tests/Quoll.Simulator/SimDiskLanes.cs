@@ -258,10 +258,20 @@ internal sealed class SimDiskLanes(Simulation simulation, SimServer server) : IF
     private void OnSaved(Zxid zxid)
     {
         simulation.Say($"{server.Id} disk snapshot {zxid}");
+        CheckLogReaches(zxid);
         simulation.Happens(server, Moment.SnapshotSaved);
         if (server.Peer is { LastProcessed: var last } && simulation.Chance(0.3)
             && Retention.OldestToKeep(server.Disk, SimServer.Directory, server.LogDirectory, SnapshotsKept, last) is { } oldest)
             server.Do(peer => peer.Purge(oldest));
+    }
+
+    // No saved snapshot is beyond the synced log (I19). A leader's tree replaces the log, and none of it is queued.
+    private void CheckLogReaches(Zxid snapshot)
+    {
+        var (synced, written) = (server.Mirror.LastSynced, server.Mirror.Last);
+        var isQueued = _queue.ForLog.Any(effect => effect.Kind == DiskEffectKind.Append && effect.Zxid <= snapshot);
+        if (isQueued || synced < Math.Min(snapshot.Value, written))
+            simulation.ReportStep($"server {server.Id} has saved snapshot {snapshot}, but synced only 0x{synced:x}");
     }
 
     // The power fails between two writes, syncs or changes of names, or after all of them, before the server learns of it.

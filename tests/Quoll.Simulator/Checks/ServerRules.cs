@@ -19,8 +19,8 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
     private long _applied;
     private readonly Dictionary<long, long> _mustHave = [];   // by epoch: a NEWLEADER may never arrive
     private long _mark;
-    private (ServerState? State, long Applied) _beforeStep;
-    private (ServerState? State, long Applied) _afterStep;
+    private (ServerState? State, long Logged) _beforeStep;
+    private (ServerState? State, long Logged) _afterStep;
 
     /// <summary>The number of roles that the server has begun.</summary>
     public int Roles { get; private set; }
@@ -70,7 +70,7 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
     {
         var peer = server.Peer!;
         var applied = peer.LastProcessed.Value;
-        (_beforeStep, _afterStep) = (_afterStep, (peer.State, applied));
+        (_beforeStep, _afterStep) = (_afterStep, (peer.State, Math.Min(applied, Mirror.LastSynced)));
         CheckMark(peer.Mark);
         if (!server.ServesChanges)
         {
@@ -87,12 +87,14 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
         simulation.Ledger.OnCommitted(server.Id, applied, "serves");
     }
 
-    // The commit mark never exceeds what is committed (I11).
+    // The commit mark never exceeds what is committed (I11), nor the synced log (I19).
     private void CheckMark(Zxid? mark)
     {
         if (mark is not { } write || write.Value == _mark)
             return;
         _mark = write.Value;
+        if (_mark > Mirror.LastSynced)
+            simulation.ReportStep($"server {server.Id} marks {write}, but has synced 0x{Mirror.LastSynced:x}");
         simulation.Ledger.OnCommitted(server.Id, _mark, "marks");
     }
 
@@ -225,8 +227,9 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
         }
     }
 
-    // An epoch has one leader, in one role. When a learner starts to serve, it has all that its master had applied when it sent NEWLEADER
-    // (I9). A follower may send it to an observer between two commits of one step, and may even leave its role in that step.
+    // An epoch has one leader, in one role. When a learner starts to serve, it has all that its master had applied and
+    // synced when it sent NEWLEADER (I9). A follower may send it to an observer between two commits of one step, and
+    // may even leave its role in that step.
     private void OnNewLeader(SimServer to, long epoch)
     {
         var epochs = simulation.Ledger.Epochs;
@@ -238,7 +241,7 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
         if (Mirror.CurrentEpoch != epoch)
             simulation.ReportStep($"server {server.Id} sends NEWLEADER for epoch {epoch}, but has {Mirror.CurrentEpoch} on disk");
         to.Rules._mustHave[epoch] =
-            Math.Max(led.Initial, simulation.Ledger.LastOf((follows ? _beforeStep : _afterStep).Applied));
+            Math.Max(led.Initial, simulation.Ledger.LastOf((follows ? _beforeStep : _afterStep).Logged));
         simulation.Happens(server, Moment.HistorySent);
     }
 }
