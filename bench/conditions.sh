@@ -1,8 +1,10 @@
 #!/bin/bash
 # Compares three servers of Quoll with three of Apache ZooKeeper 3.9 under bad conditions. Prints Markdown.
-#   bench/conditions.sh [--write] [--quick] [--logs FOLDER] [--warm-up SECONDS] [row...]
+#   bench/conditions.sh [--write] [--quick] [--logs FOLDER] [--warm-up SECONDS] [--one-disk] [row...]
 # Rows: slow-links slow-follower slow-observer sites-100 sites-260 slow-disks slow-readers throttled mass-expiry
 #       reconnects far-leader-stopped leader-killed leader-frozen; all by default.
+# --one-disk prints another table, with both values of waitForOwnDisk. Its rows are disk-ROLE-FAULT, where ROLE is
+# leader, follower or observer, and FAULT is 100ms, 3000ms or hung.
 # APACHE_39_CLASSPATH is the class path of Apache's 3.9; without it, only Quoll runs. --logs keeps the servers' logs.
 # Each row starts new servers, so the JVMs are warmed up only with --warm-up, which limits the total.
 # --write updates the table in docs/internals/benchmarks.md. Needs root, iproute2 and Python 3.11.
@@ -12,6 +14,7 @@ cd "$(dirname "$0")/.."
 measure=(python3 -B bench/conditions/main.py)
 all_rows=$("${measure[@]}" --list)
 rows=()
+name=conditions
 logs=
 warm_up_limit=0
 while [ $# -gt 0 ]; do
@@ -19,6 +22,7 @@ while [ $# -gt 0 ]; do
     --write) write=1 ;;
     --quick) quick=1; measure=(env QUOLL_QUICK=1 "${measure[@]}") ;;
     --warm-up) parse_arguments "" "${@:1:2}"; shift ;;
+    --one-disk) name=one-disk all_rows=$(printf '%s\n' disk-{leader,follower,observer}-{100ms,3000ms,hung}) ;;
     --logs) logs=${2:?--logs needs a folder}; mkdir -p "$logs"; shift ;;
     *) grep -qxFe "$1" <<< "$all_rows" || { echo "no such row: $1" >&2; exit 2; }; rows+=("$1") ;;
   esac
@@ -73,7 +77,10 @@ launch_member() { # kind number row
   echo "$2" > "$home/data/myid"
   # Like zkServer.sh, end a JVM that runs out of memory.
   pinned=(nsenter --net --target "${pid[net-$2]}" env JAVA_TOOL_OPTIONS=-XX:+ExitOnOutOfMemoryError)
+  [ "$1" != current ] || echo waitForOwnDisk=false >> "$home/zoo.cfg"
   case $3 in
+    disk-*-hung) pinned+=("LD_PRELOAD=$work/stalldisk.so" "QUOLL_STALL=$home/stall") ;;
+    disk-*) pinned+=("LD_PRELOAD=$work/stalldisk.so" "QUOLL_STALL=$home/stall" "QUOLL_STALL_MS=${3//[^0-9]/}") ;;
     slow-disks) pinned+=("LD_PRELOAD=$work/stalldisk.so" "QUOLL_STALL=$home/stall" QUOLL_STALL_MS=1500) ;;
     slow-observer) pinned+=(DOTNET_GCHeapHardLimit="$(printf %x $((256 << 20)))"); heap=256m ;;
     slow-readers) pinned+=(DOTNET_GCHeapHardLimit="$(printf %x $((384 << 20)))"); heap=384m ;;
@@ -91,7 +98,7 @@ load_voters() { # kind, then the load
 
 run_row() { # kind row
   local i members=() status=0 servers=(1 2 3)
-  [ "$2" != slow-observer ] || servers+=(4)
+  [[ $2 != *-observer* ]] || servers+=(4)
   begin_network
   for i in "${servers[@]}"; do
     launch_member "$1" "$i" "$2"
@@ -107,26 +114,36 @@ run_row() { # kind row
 
 cell() { # kind row column
   case $3 in
-    mb_per_s | done_s) optional_field "$(cat "$work/$1.$2.lines")" "$3" ;;
+    mb_per_s | done_s | gap_s | before_ms | during_ms) optional_field "$(cat "$work/$1.$2.lines")" "$3" ;;
     *) of "$@" ;;
   esac
 }
 
-table() {
+print_rows() { # column...
   local row kind column
-  echo "| $title | sessions lost | connections closed | elections | servers that ended | longest read, ms" \
-    "| longest write, ms | bulk writes, MB/s | done after, s |"
-  echo "|---|---|---|---|---|---|---|---|---|"
   for row in "${rows[@]}"; do
     for kind in "${kinds[@]}"; do run_row "$kind" "$row"; done
     printf '| %s ' "$row"
-    for column in lost closed elections ended read_ms write_ms mb_per_s done_s; do
-      printf '| %s ' "$(for kind in "${kinds[@]}"; do cell "$kind" "$row" "$column"; done | xargs | sed 's, , / ,')"
+    for column; do
+      printf '| %s ' "$(for kind in "${kinds[@]}"; do cell "$kind" "$row" "$column"; done | xargs | sed 's, , / ,g')"
     done
     echo '|'
   done
 }
 
+table() {
+  if [ "$name" = one-disk ]; then
+    kinds+=(current)
+    heading "$title / Quoll with the key" "longest gap of the lock, s" "median write before, ms" "and during, ms"
+    print_rows gap_s before_ms during_ms
+    return
+  fi
+  echo "| $title | sessions lost | connections closed | elections | servers that ended | longest read, ms" \
+    "| longest write, ms | bulk writes, MB/s | done after, s |"
+  echo "|---|---|---|---|---|---|---|---|---|"
+  print_rows lost closed elections ended read_ms write_ms mb_per_s done_s
+}
+
 build_all
 gcc -O2 -Wall -Wextra -shared -fPIC -o "$work/stalldisk.so" bench/stalldisk.c
-publish_output conditions table
+publish_output "$name" table

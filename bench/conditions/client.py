@@ -4,8 +4,8 @@ import asyncio
 import struct
 from collections import deque
 
-CREATE, EXISTS, GET_DATA, SET_DATA, SYNC, PING, MULTI = 1, 3, 4, 5, 9, 11, 14
-PING_XID, EPHEMERAL = -2, 1
+CREATE, DELETE, EXISTS, GET_DATA, SET_DATA, GET_CHILDREN, SYNC, PING, MULTI = 1, 2, 3, 4, 5, 8, 9, 11, 14
+PING_XID, EPHEMERAL, SEQUENTIAL, NO_NODE = -2, 1, 2, -101
 SESSION_ERRORS = (-4, -112, -118)  # ConnectionLoss, SessionExpired, SessionMoved
 DISCONNECTED = (OSError, asyncio.IncompleteReadError)
 Request = tuple[int, bytes]
@@ -32,6 +32,23 @@ def get(path: str) -> Request:
     return GET_DATA, sized(path.encode()) + b"\0"
 
 
+def delete(path: str) -> Request:
+    return DELETE, sized(path.encode()) + struct.pack(">i", -1)
+
+
+def children(path: str) -> Request:
+    return GET_CHILDREN, sized(path.encode()) + b"\0"
+
+
+def names_in(reply: bytes) -> list[str]:
+    names, rest = [], reply[4:]
+    while rest:
+        end = 4 + int.from_bytes(rest[:4])
+        names.append(rest[4:end].decode())
+        rest = rest[end:]
+    return names
+
+
 def sync() -> Request:
     return SYNC, sized(b"/")
 
@@ -52,6 +69,7 @@ class Client:
         self.timeout = timeout
         self.session, self.password = 0, bytes(16)
         self.xid = self.zxid = self.lost = self.closed = 0
+        self.reply = b""
         self.writer: asyncio.StreamWriter | None = None
         self.next_ping: asyncio.TimerHandle | None = None
 
@@ -105,28 +123,29 @@ class Client:
     async def _frame(self) -> bytes:
         return await self.reader.readexactly(int.from_bytes(await self.reader.readexactly(4)))
 
-    async def receive(self) -> bool:
+    async def receive(self, tolerated: int = 0) -> bool:
         """Waits for the next reply. Returns False if the connection is lost instead."""
         try:
             xid = PING_XID
             while xid == PING_XID:
                 async with asyncio.timeout(self.timeout * 2 / 3):
-                    xid, zxid, error = struct.unpack_from(">iqi", await self._frame())
+                    frame = await self._frame()
+                xid, zxid, error = struct.unpack_from(">iqi", frame)
             if error in SESSION_ERRORS:
                 raise ConnectionError(f"error {error}")
         except DISCONNECTED:
             self.closed += 1
             self.disconnect()
             return False
-        if error:
+        if error not in (0, tolerated):
             raise RuntimeError(f"server {self.servers[0]} answered with error {error}")
-        self.zxid = max(self.zxid, zxid)
+        self.zxid, self.reply = max(self.zxid, zxid), frame[16:]
         return True
 
-    async def ask(self, request: Request) -> None:
+    async def ask(self, request: Request, tolerated: int = 0) -> None:
         """Repeats the request until it is answered."""
         while True:
             await self.connect()
             self.send(request)
-            if await self.receive():
+            if await self.receive(tolerated):
                 return

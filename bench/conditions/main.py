@@ -11,6 +11,7 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 
 from client import DISCONNECTED, EPHEMERAL, Client, create, get, multi, read, write
+from one_disk import one_disk
 from trial import VOTERS, Trial, status
 
 ALL_LINKS = list(itertools.combinations(VOTERS, 2))
@@ -217,8 +218,13 @@ ROWS: dict[str, Callable[[Trial], Awaitable[None]]] = {
 async def main(row: str, members: list[str]) -> None:
     trial = Trial(members)
     await asyncio.wait_for(trial.await_ensemble(), 90)
-    await asyncio.wait_for(ROWS[row](trial), 300)
-    print(*(f"{name}={value}" for name, value in (await trial.finish()).items()))
+    if row.startswith("disk-"):
+        await one_disk(row.split("-")[1], scaled(15), trial)
+        figures = trial.figures
+    else:
+        await asyncio.wait_for(ROWS[row](trial), 300)
+        figures = await trial.finish()
+    print(*(f"{name}={value}" for name, value in figures.items()))
 
 
 if __name__ == "__main__":

@@ -200,8 +200,14 @@ public sealed class Introspection
 
     public Zxid LastProcessed => _replica.Database.LastProcessed;
 
-    /// <summary>Null without a quorum: the tree may then have transactions that are never committed.</summary>
-    internal Zxid? LastCommitted => Serves && !IsReadOnly ? LastProcessed : null;
+    /// <summary>
+    /// The last transaction that is applied and synced. Null without a quorum: the tree may then have transactions that
+    /// are never committed.
+    /// </summary>
+    internal Zxid? LastCommitted => Serves && !IsReadOnly ? _replica.Logged.Last : null;
+
+    /// <inheritdoc cref="Proposals.HasLogged"/>
+    internal bool HasLogged(Zxid applied) => _replica.State.Proposals.HasLogged(applied);
 
     internal AccessControl Access => new(_replica.Database.Options);
 

@@ -63,6 +63,9 @@ public sealed record PeerOptions
         init;
     }
 
+    /// <summary>A committed transaction is applied only once this server's log has it (<c>waitForOwnDisk</c>).</summary>
+    internal bool WaitsForOwnDisk { get; init; } = true;
+
     /// <summary>
     /// While only this server cannot write, it resumes no sessions. A client that knows no other server would otherwise
     /// keep the locks that it can neither use nor release.

@@ -175,7 +175,7 @@ public sealed class QuorumPeer
     /// <summary>The log is on disk up to this transaction.</summary>
     public void OnSynced(Zxid zxid)
     {
-        // Nothing is applied before its sync, so this slows the changes to the pace of the snapshot.
+        // Nothing is applied before its sync meanwhile, so this slows the changes to the pace of the snapshot.
         _postponedSync = zxid;
         if (!_replica.Snapshots.IsBehind)
             CompleteSync();

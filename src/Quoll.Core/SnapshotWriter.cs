@@ -31,6 +31,7 @@ internal sealed class SnapshotWriter
     private long _countLimit;
     private long _bytesLimit;
     private int _unwritten;
+    private bool _awaitsLog;
 
     /// <param name="database">The state.</param>
     /// <param name="disk">Receives the snapshots.</param>
@@ -47,8 +48,11 @@ internal sealed class SnapshotWriter
         (_count, _bytes) = logged;
     }
 
+    /// <inheritdoc cref="Zab.Proposals.HasLogged"/>
+    public required Func<Zxid, bool> HasLogged { get; init; }
+
     /// <summary>A snapshot is being written: its buffers are in use until the disk has written the last bytes.</summary>
-    public bool Running => _database.Tree.Snapshot.Running || _unwritten > 0;
+    public bool Running => _database.Tree.Snapshot.Running || _unwritten > 0 || _awaitsLog;
 
     /// <summary>The number of buffers that the disk has not written yet.</summary>
     public int Unwritten => _unwritten;
@@ -118,6 +122,15 @@ internal sealed class SnapshotWriter
             Continue();
     }
 
+    /// <summary>A snapshot gets its name only when the log has reached it. A crash would otherwise leave a gap.</summary>
+    public void EndIfLogged()
+    {
+        if (!_awaitsLog || !HasLogged(_zxid))
+            return;
+        _awaitsLog = false;
+        _disk.Add(DiskEffectKind.EndSnapshot, _zxid);
+    }
+
     private void WriteAcls(ref JuteWriter writer, Queue<(long Key, AclList List)> lists)
     {
         for (var end = writer.Written + SliceSize; writer.Written < end && lists.TryDequeue(out var next);)
@@ -164,7 +177,8 @@ internal sealed class SnapshotWriter
         if (_database.Options.DigestEnabled && _database.Options.SerializeLastProcessedZxid)
             SealWith((ref writer) => writer.WriteLong(_zxid.Value));
 
-        _disk.Add(DiskEffectKind.EndSnapshot, _zxid);
+        _awaitsLog = true;
+        EndIfLogged();
     }
 
     private delegate void TailWriter(ref JuteWriter writer);

@@ -140,7 +140,7 @@ internal static partial class ServerLogMessages
 
     [LoggerMessage(78, LogLevel.Error,
         "the disk of {Directory} hangs: a write to the transaction log has been blocked for {Seconds} s. "
-        + "No write is acknowledged meanwhile")]
+        + "This server stores no write meanwhile")]
     public static partial void DiskHangs(this ILogger logger, string directory, long seconds);
 
     [LoggerMessage(79, LogLevel.Critical,

@@ -35,6 +35,9 @@ public sealed class SilenceRun
 
     private IReadOnlyList<SimServer> Servers => _simulation.Servers;
 
+    private int TimesOutvoted =>
+        Trace.Count(line => line.EndsWith("a quorum has elected another leader", StringComparison.Ordinal));
+
     /// <summary>Returns the violations.</summary>
     public IReadOnlyList<string> Run()
     {
@@ -88,10 +91,15 @@ public sealed class SilenceRun
             leader.Pause(3_000_000);
         else
             Silence(leader, Others(leader), alsoBack: way == 1);
-        var written = Written(leader);
-        if (!_simulation.RunUntil(() => Written(leader) > written + 1 && Others(leader).Any(Leads), UntilReplaced))
+        var (written, outvoted) = (Written(leader), TimesOutvoted);
+
+        // A late vote can reach one voter before it decides, and the others after that. Then they need another round.
+        if (!WritesGoOn() && (TimesOutvoted == outvoted || !WritesGoOn()))
             _simulation.Report($"no change is acknowledged {UntilReplaced} ms after the leader {leader.Id} has vanished");
         _simulation.Run(_simulation.Random.Next(3_000));
+
+        bool WritesGoOn() =>
+            _simulation.RunUntil(() => Written(leader) > written + 1 && Others(leader).Any(Leads), UntilReplaced);
     }
 
     private void Annoy(SimServer leader)

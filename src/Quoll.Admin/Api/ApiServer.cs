@@ -34,7 +34,7 @@ internal sealed class ApiServer : IDisposable
         var subtrees = new SubtreeReader(znodes);
         var writer = new ZnodeWriter(new LocalClients(loop), znodes, subtrees, loop);
         var rights = new RightsReader(subject.Directory, loop);
-        var differences = new DifferenceReader(subject.Directory, znodes, rights);
+        var differences = new DifferenceReader(subject.Directory, loop, znodes, rights);
         _routes =
         [
             Get("", Clearance.Anyone, _ => Task.FromResult(ListRoutes()), ApiJson.Default.RoutesAnswer),

@@ -67,6 +67,7 @@ internal sealed class ChangeFeed(
         var access = await subject.Loop.AskAsync(peer => peer.Introspection.Access);
         var acls = new LoggedAcls(access, _identities, query.Below);
         var reader = new FeedReader(BackupSource.Of(subject.Directory), subject.Loop, query, acls, reserve, left);
+        await OwnLog.AwaitAsync(subject.Loop, left);
         var newest = await CommittedAsync(query.After ?? default, left);
         try
         {

@@ -70,7 +70,7 @@ internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, Other
         string below, PageEnd before, int limit, ProvedIdentity[] identities, CancellationToken stop)
     {
         // The end of the newest file may be half written: read only what the server has confirmed.
-        var last = await loop.AskAsync(peer => peer.LastProcessed);
+        var last = await OwnLog.AwaitAsync(loop, stop);
         var clients = (await ConnectedClients.ReadAsync(loop)).ToLookup(
             client => $"0x{client.SessionId:x}", ClientReport.AddressOf);
         var end = before.Last > last.Value ? new PageEnd(last.Next.Value) : before;

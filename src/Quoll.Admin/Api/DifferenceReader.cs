@@ -6,6 +6,7 @@ using Quoll.Core;
 using Quoll.Core.Access;
 using Quoll.Protocol;
 using Quoll.Server.Files;
+using Quoll.Server.Loop;
 using Quoll.Storage;
 using Quoll.Tools.Backups;
 using Quoll.Tools.Subtrees;
@@ -14,7 +15,7 @@ using Quoll.Tools.Transactions;
 namespace Quoll.Admin.Api;
 
 /// <summary>Compares the znodes below a path as they were before a change with how they are now.</summary>
-internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znodes, RightsReader rights)
+internal sealed class DifferenceReader(DataDirectory directory, PeerLoop loop, ZnodeReader znodes, RightsReader rights)
 {
     private const int MaxChanged = 10_000;
     private const int MaxShown = 20;
@@ -29,8 +30,12 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
         ChangeReader.RepeatIfPurgedAsync(() => PlanOnceAsync(asked, identities, stop));
 
     /// <summary>Finds the last deletion of a znode up to a zxid, as <c>quoll undelete</c> does.</summary>
-    public Task<LastDelete> FindDeletionAsync(string path, long? until, CancellationToken stop) =>
-        ChangeReader.ReadFilesAsync(() => LastDelete.Find(BackupSource.Of(directory), path, until, stop), stop);
+    public async Task<LastDelete> FindDeletionAsync(string path, long? until, CancellationToken stop)
+    {
+        await OwnLog.AwaitAsync(loop, stop);
+        var source = BackupSource.Of(directory);
+        return await ChangeReader.ReadFilesAsync(() => LastDelete.Find(source, path, until, stop), stop);
+    }
 
     private async Task<DifferenceAnswer> ReadOnceAsync(
         string below, Zxid since, ProvedIdentity[] identities, CancellationToken stop)
@@ -95,8 +100,9 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
 
     private async Task<Past> ReadPastAsync(string below, Zxid since, CancellationToken stop)
     {
-        // The end of the newest file may be half written, but all that the server has applied is on its disk.
+        // The end of the newest file may be half written: read only what the server has applied.
         var last = await znodes.AskAsync(about => about.LastProcessed);
+        await OwnLog.AwaitAsync(loop, last, stop);
         var source = BackupSource.Of(directory);
         return await ChangeReader.ReadFilesAsync(() =>
         {

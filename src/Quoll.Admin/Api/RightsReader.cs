@@ -32,6 +32,7 @@ internal sealed class RightsReader(DataDirectory directory, PeerLoop loop)
             (ReadTree(peer.Introspection, all, since, identities, acls.Rights), peer.LastProcessed));
         if (changed.Count == 0)
             return acls.Rights;
+        await OwnLog.AwaitAsync(loop, last, stop);
         var knownAfter = await ChangeReader.ReadFilesAsync(
             () => ReadFiles(acls, [.. changed.Keys], since, last, stop), stop);
         foreach (var (path, sameAfter) in changed)

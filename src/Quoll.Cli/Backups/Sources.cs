@@ -3,7 +3,9 @@ using Quoll.Cli.Shell;
 using Quoll.Protocol;
 using Quoll.Protocol.Platform;
 using Quoll.Server.Config;
+using Quoll.Server.Files;
 using Quoll.Tools.Backups;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Cli.Backups;
 
@@ -59,6 +61,30 @@ internal static partial class Sources
                 + "its dataLogDir. To continue without transaction logs, set --data-log to the data directory.");
     }
 
+    /// <summary>The same, once the files have all that their server has confirmed so far.</summary>
+    public static async Task<BackupSource> OpenCurrentAsync(Invocation invocation, string data, string? logs)
+    {
+        var files = OpenWholeServer(data, logs);
+        if (!DataDirectory.IsAheadOfLog(files.DataDir))
+            return files;
+
+        // Only the configuration says which server uses these files: --server may name the target of a restore.
+        var cause = $"The server of {files.DataDir} has waitForOwnDisk=false, so its files may lack confirmed writes";
+        var server = ServerAccess.OwnAddressOf(invocation, data)
+            ?? throw new UsageException($"{cause}. Pass its configuration file instead, so that it can be asked.");
+        var answer = await AskedServer.AskAsync(server, invocation.Tls, invocation.Stop);
+        if (answer is not { Serves: true, IsReadOnly: false, Zxid: { } last })
+        {
+            throw new ShellException(
+                $"{cause}, and {server} is not serving clients ({(answer.Answers ? answer.Mode : answer.Why)}). "
+                + "Use another server's files, or stop this server to read what it has.");
+        }
+
+        var running = files with { Server = server, Ask = () => Task.FromResult(new Zxid(last)) };
+        await new LogProof(running, TimeProvider.System).AwaitAsync(new Zxid(last), invocation.Stop);
+        return files;
+    }
+
     /// <summary>Loads the state at a point from any source, and says which moment that is.</summary>
     /// <param name="invocation">The command.</param>
     /// <param name="source">Backups, a configuration file, a data directory, or a snapshot.</param>
@@ -101,7 +127,7 @@ internal static partial class Sources
             return ([], LogEnd.LastBackup);
         if (IsServer(source))
         {
-            var files = OpenWholeServer(source, logs);
+            var files = await OpenCurrentAsync(invocation, source, logs);
             var spans = DirectoryPast.ReadAll(files, txn =>
             {
                 invocation.Stop.ThrowIfCancellationRequested();
@@ -135,7 +161,7 @@ internal static partial class Sources
     private static async Task<RestoredState> LoadFromFilesAsync(Invocation invocation, string source, string? logs, BackupPoint point)
     {
         if (IsServer(source))
-            return DirectoryPast.Load(OpenWholeServer(source, logs), point, invocation.Stop);
+            return DirectoryPast.Load(await OpenCurrentAsync(invocation, source, logs), point, invocation.Stop);
         using var store = OpenStore(invocation, source);
         using var reader = new BackupReader(store, TimeProvider.System, invocation.Console.Note);
         return await reader.LoadAsync(point, invocation.Stop);

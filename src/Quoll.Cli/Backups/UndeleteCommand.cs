@@ -23,7 +23,7 @@ internal static class UndeleteCommand
             if (Subtree.IsOfServer(real))
                 throw new UsageException($"{real} is a system znode. To restore a quota, use setquota.");
             var source = invocation.Get(data) ?? await TrialData.FindAsync(invocation) ?? LocalSource(invocation);
-            var files = Sources.OpenWholeServer(source, invocation.Get(logs));
+            var files = await Sources.OpenCurrentAsync(invocation, source, invocation.Get(logs));
             var (point, earlier) = BeforeDelete(files, real, invocation);
             var then = await Sources.LoadAsync(invocation, source, invocation.Get(logs), point, ignoresDigests: false);
             invocation.Console.Note($"State as of {Sources.MomentOf(then)}");

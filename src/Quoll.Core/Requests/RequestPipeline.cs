@@ -79,7 +79,7 @@ internal sealed class RequestPipeline
     public long QueuedBytes => _backlog.Bytes;
 
     /// <summary>The client lane was full before everything committed was applied and answered.</summary>
-    public bool HasMore => _outbox.Clients.OwesEvents || _ready.Count > 0 || Proposals.TryPeekCommitted(out _);
+    public bool HasMore => _outbox.Clients.OwesEvents || _ready.Count > 0 || _state.TryPeekDue(out _);
 
     public bool HasDeferredReads => _ready.Count > 0;
 
@@ -161,6 +161,8 @@ internal sealed class RequestPipeline
     /// <summary>Applies committed transactions in order and answers their requests, until the client lane is full.</summary>
     public void ApplyCommitted()
     {
+        Proposals.ReleaseSynced();
+
         // Answer deferred reads first: later they would return newer data than their place in the order allows.
         while (!_outbox.Clients.IsFull && _ready.TryDequeue(out var requests))
         {
@@ -168,9 +170,10 @@ internal sealed class RequestPipeline
             AnswerWaiting(requests);
         }
 
-        while (_ready.Count == 0 && !_outbox.Clients.IsFull && Proposals.TryPeekCommitted(out var proposal))
+        while (_ready.Count == 0 && !_outbox.Clients.IsFull && _state.TryPeekDue(out var proposal))
         {
             var txn = proposal.Txn.Span;
+            var writeBefore = _database.LastWrite;
             AnswerReadsBefore(txn);
             var digestMatches = Applier.Apply(txn);
 
@@ -191,7 +194,7 @@ internal sealed class RequestPipeline
             Invariant.Holds(_database.LastProcessed == proposal.Zxid);
             _outbox.Peers.Stats.AddAge(_outbox.Peers.Stats.UntilApplied, Applier.Header.Time);
             Finish(txn, proposal.Zxid.Value, isAskedHere, write);
-            Proposals.RemoveFirst();
+            Proposals.RemoveFirst(writeBefore);
             _state.Route?.OnApplied(proposal.Zxid.Value);
             AnswerAwaited();
         }

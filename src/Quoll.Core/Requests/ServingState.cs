@@ -42,6 +42,11 @@ internal sealed class ServingState(PeerClock clock)
     /// <summary>The transactions to apply. A learner has them before its term begins.</summary>
     public Proposals Proposals { get; set; } = new(default);
 
+    /// <summary>Decides whether transactions are applied before this server's log has them; null for never.</summary>
+    public Func<bool>? EarlyApply { get; set; }
+
+    public bool AppliesEarly => EarlyApply?.Invoke() == true;
+
     /// <summary>False while the disk is full: the server refuses changes and still answers reads.</summary>
     public bool DiskHasFreeSpace { get; set; } = true;
 
@@ -67,6 +72,10 @@ internal sealed class ServingState(PeerClock clock)
     public bool IsReadOnly => Serves && Route is null;
 
     public bool HasLease(Instant now) => Submits && Term.Lease?.IsValid(now) != false;
+
+    /// <summary>The next transaction to apply, if it may be applied now.</summary>
+    public bool TryPeekDue(out Proposal next) =>
+        Proposals.TryPeekCommitted(out next) && (next.Zxid <= Proposals.Synced || AppliesEarly);
 
     public void SetTerm(Term term, IChangeRoute? route)
     {

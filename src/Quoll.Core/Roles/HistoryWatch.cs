@@ -10,6 +10,7 @@ internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
     private readonly HashSet<long> _refused = [];
     private Learner? _reported;
     private Zxid? _writeBeforeMark;
+    private Zxid _servedWrite;   // committed, but perhaps not synced when the role ends
 
     public Conflicts Conflicts { get; } = new(ensemble);
 
@@ -40,6 +41,7 @@ internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
         if (isStart && state.MissingWrite is { } write && write > state.LastZxid)
             ensemble.Notices.Add(new Notice(NoticeKind.WritesMissing, ensemble.Self, write.Value, $"{state.LastZxid}"));
         _refused.Clear();
+        _servedWrite = default;
         (_writeBeforeMark, UndoesLoneRun) = (state.WriteBeforeOnlyMark, false);
         if (state.LoneRun is null)
             ensemble.Keeper.OnLoneRunRemoved();
@@ -54,14 +56,15 @@ internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
     public void MoveMark()
     {
         // Apache's fuzzy snapshot can have writes before the log has them.
-        var (write, applied) = (replica.Database.LastWrite, replica.Database.LastProcessed);
-        if (replica.State is not { Serves: true, IsReadOnly: false } || write > applied)
+        var (last, write) = replica.Logged;
+        if (replica.State is not { Serves: true, IsReadOnly: false } || write > last)
             return;
 
         // No crash may leave the mark beyond the log.
         Invariant.Holds(write <= replica.State.Proposals.Synced);
+        _servedWrite = replica.Database.LastWrite;
         ensemble.Keeper.OnCommitted(write);
-        if (applied >= ensemble.Keeper.Floor?.Mark)
+        if (last >= ensemble.Keeper.Floor?.Mark)
             ensemble.EndFloorIfReached();
     }
 
@@ -74,6 +77,8 @@ internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
     /// <summary>Between two roles, memory and disk are equal. What an election has found no longer holds.</summary>
     public void BeforeElection()
     {
+        ensemble.Keeper.OnCommitted(_servedWrite);
+        _servedWrite = default;
         Invariant.Holds(ensemble.Keeper.Mark <= ensemble.History.Last);
         ensemble.EndFloorIfReached();
         ensemble.Keeper.Floor?.LoweredEpoch = null;

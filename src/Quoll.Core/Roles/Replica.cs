@@ -41,7 +41,11 @@ internal sealed class Replica
         Service = new ClientService(recovered.Database, _context);
         History = recovered.History;
         NewestSnapshot = recovered.Snapshot;
-        Snapshots = new SnapshotWriter(Database, outbox.Disk, _prng, recovered.Replayed);
+        Snapshots = NewSnapshotWriter(recovered);
+
+        // A snapshot that is behind slows the changes by postponing syncs, so changes must then wait for them.
+        if (!options.WaitsForOwnDisk)
+            State.EarlyApply = () => Serves && !Snapshots.IsBehind;
         if (options.Ensemble is { } members)
             NotifyMembers(members);
     }
@@ -81,6 +85,9 @@ internal sealed class Replica
 
     /// <inheritdoc cref="ServingState.Serves"/>
     public bool Serves => State.Serves;
+
+    /// <inheritdoc cref="Proposals.LoggedOf"/>
+    public (Zxid Last, Zxid Write) Logged => State.Proposals.LoggedOf(Database.LastProcessed, Database.LastWrite);
 
     private Outbox Outbox => _context.Outbox;
 
@@ -166,7 +173,7 @@ internal sealed class Replica
         ReplaceService(state.Database);
         NewestSnapshot = state.Snapshot ?? NewestSnapshot;
         _strayWrites += Snapshots.Unwritten;
-        Snapshots = new SnapshotWriter(Database, Outbox.Disk, _prng, state.Replayed);
+        Snapshots = NewSnapshotWriter(state);
         if (_members is { } members)
             NotifyMembers(members);
     }
@@ -178,6 +185,7 @@ internal sealed class Replica
     {
         Service.ApplyCommitted();
         Snapshots.OnLogged(Service.Pipeline.Applier.TakeApplied());
+        Snapshots.EndIfLogged();
 
         // Not while a tree is still being received: the files beside its snapshot would be of another history.
         if (Serves && Snapshots.Due && !Snapshots.Running && _strayWrites == 0)
@@ -274,6 +282,9 @@ internal sealed class Replica
             GiveUpHold(Fallback.ConfigChanged);
         Database.SetConfig(text, members.Version, Clock.Wall);
     }
+
+    private SnapshotWriter NewSnapshotWriter(RecoveredState state) =>
+        new(Database, Outbox.Disk, _prng, state.Replayed) { HasLogged = zxid => State.Proposals.HasLogged(zxid) };
 
     private void PrepareTerm(Term term)
     {

@@ -115,7 +115,9 @@ internal sealed class Leader : LearnerMaster, IProposer
 
     public void SaveCommitMark(Zxid applied)
     {
-        Ensemble.Keeper.OnCommitted(applied);
+        // Only once a lone run has gained voters can they commit what this disk lacks, and then it needs no mark.
+        if (applied <= Proposals.Synced)
+            Ensemble.Keeper.OnCommitted(applied);
         Ensemble.Keeper.TrySave();
     }
 

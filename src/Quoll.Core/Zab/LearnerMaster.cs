@@ -241,7 +241,7 @@ internal abstract class LearnerMaster(Ensemble ensemble, ILearnerRequests reques
         Sync.SendLog(learner, asInforms: learner.IsObserver);
         if (learner.Link.Closed)
             return;
-        foreach (var proposal in Proposals)
+        foreach (var proposal in Proposals.All)
         {
             if (proposal.Zxid > learner.Sent && (!learner.IsObserver || proposal.Zxid <= Proposals.Committed))
                 SendOutstanding(learner, proposal);

@@ -3,8 +3,8 @@ using Quoll.Protocol;
 namespace Quoll.Core.Zab;
 
 /// <summary>
-/// The transactions that are logged and not yet applied, in order, in large buffers that are reused. Their bytes stay in place until
-/// <see cref="RemoveFirst"/>, so that disks and links can read them.
+/// The transactions that are logged and not yet both applied and synced, in order, in large buffers that are reused.
+/// Their bytes stay in place until then, so that disks and links can read them.
 /// </summary>
 /// <param name="last">The last transaction that was applied before.</param>
 internal sealed class Proposals(Zxid last)
@@ -13,9 +13,13 @@ internal sealed class Proposals(Zxid last)
     private const int ChunkSize = 256 * 1024;
     private const int MaxSpare = 8;
     private readonly Queue<Proposal> _queue = new();
+
+    // Applied before their sync (waitForOwnDisk=false), each with the last write that was applied before it.
+    private readonly Queue<(Proposal Proposal, Zxid WriteBefore)> _early = new();
     private readonly Stack<Chunk> _spare = new();
     private Chunk _filling = new([]);   // a role that proposes nothing needs none
 
+    /// <summary>The number of transactions that are not applied.</summary>
     public int Count => _queue.Count;
 
     /// <summary>The size of all transactions in bytes.</summary>
@@ -32,8 +36,18 @@ internal sealed class Proposals(Zxid last)
 
     public Zxid NextIn(long epoch) => Last.Epoch < epoch ? Zxid.OfEpoch(epoch).Next : Last.Next;
 
-    /// <summary>The transactions, in order.</summary>
+    /// <summary>All transactions in order, including those that were applied before their sync.</summary>
+    public AllProposals All => new(_early.GetEnumerator(), _queue.GetEnumerator());
+
+    /// <summary>The transactions that are not applied, in order.</summary>
     public Queue<Proposal>.Enumerator GetEnumerator() => _queue.GetEnumerator();
+
+    /// <summary>True if the log has all applied transactions up to this one.</summary>
+    public bool HasLogged(Zxid applied) => !_early.TryPeek(out var first) || applied < first.Proposal.Zxid;
+
+    /// <summary>The last transaction and the last write that are both applied and synced.</summary>
+    public (Zxid Last, Zxid Write) LoggedOf(Zxid applied, Zxid write) =>
+        _early.TryPeek(out var first) ? (Synced < applied ? Synced : applied, first.WriteBefore) : (applied, write);
 
     /// <summary>Keeps a copy of a transaction's bytes.</summary>
     public ReadOnlyMemory<byte> Add(Zxid zxid, ReadOnlySpan<byte> txn)
@@ -73,16 +87,28 @@ internal sealed class Proposals(Zxid last)
         Committed = zxid;
     }
 
-    /// <summary>
-    /// The next transaction to apply: committed, and on this server's disk, so that memory is never ahead of it. The caller applies it
-    /// and then removes it.
-    /// </summary>
-    public bool TryPeekCommitted(out Proposal proposal) =>
-        _queue.TryPeek(out proposal) && proposal.Zxid <= Committed && proposal.Zxid <= Synced;
+    /// <summary>The next transaction to apply, if it is committed. The caller applies it and then removes it.</summary>
+    public bool TryPeekCommitted(out Proposal proposal) => _queue.TryPeek(out proposal) && proposal.Zxid <= Committed;
 
-    public void RemoveFirst()
+    /// <param name="writeBefore">The last write that was applied before this transaction.</param>
+    public void RemoveFirst(Zxid writeBefore)
     {
         var proposal = _queue.Dequeue();
+        if (proposal.Zxid > Synced)
+            _early.Enqueue((proposal, writeBefore));
+        else
+            Release(proposal);
+    }
+
+    /// <summary>Forgets the applied transactions that are now synced. A learner must have acknowledged them.</summary>
+    public void ReleaseSynced()
+    {
+        while (_early.TryPeek(out var first) && first.Proposal.Zxid <= Synced)
+            Release(_early.Dequeue().Proposal);
+    }
+
+    private void Release(in Proposal proposal)
+    {
         Bytes -= proposal.Txn.Length;
         var chunk = (Chunk)proposal.Home;
         if (--chunk.Live > 0)
@@ -110,5 +136,25 @@ internal sealed class Proposals(Zxid last)
     }
 }
 
-/// <summary>A transaction that is not applied yet.</summary>
+/// <summary>Enumerates <see cref="Proposals.All"/> without an allocation, because each sync does that.</summary>
+internal struct AllProposals(
+    Queue<(Proposal Proposal, Zxid WriteBefore)>.Enumerator early, Queue<Proposal>.Enumerator others)
+{
+    public Proposal Current { get; private set; }
+
+    public readonly AllProposals GetEnumerator() => this;
+
+    public bool MoveNext()
+    {
+        if (early.MoveNext())
+            Current = early.Current.Proposal;
+        else if (others.MoveNext())
+            Current = others.Current;
+        else
+            return false;
+        return true;
+    }
+}
+
+/// <summary>A transaction that is not both applied and synced yet.</summary>
 internal readonly record struct Proposal(Zxid Zxid, ReadOnlyMemory<byte> Txn, object Home);

@@ -14,7 +14,7 @@ internal sealed class ReceivedHistory(Ensemble ensemble)
     private readonly Queue<(Zxid Zxid, long Created, int Length)> _uncommitted = new();
     private long _uncommittedBytes;
 
-    /// <summary>The received transactions that are not applied yet. Each is applied once it is committed and on disk.</summary>
+    /// <summary>The received transactions that are not both applied and on disk yet.</summary>
     public Proposals Proposals { get; private set; } = new(ensemble.History.Last);
 
     /// <summary>The last transaction, or that after which the log is being truncated.</summary>
@@ -107,7 +107,7 @@ internal sealed class ReceivedHistory(Ensemble ensemble)
     /// <summary>Acknowledges what is on disk. An Apache leader expects an acknowledgement of each transaction.</summary>
     public void Acknowledge(Link leader)
     {
-        foreach (var proposal in Proposals)
+        foreach (var proposal in Proposals.All)
         {
             if (proposal.Zxid <= _acked)
                 continue;

@@ -10,6 +10,7 @@ internal sealed class DataDirectory : IDisposable
 {
     public const string LockName = "quoll.lock";
 
+    private const string AheadLockName = "quoll.ahead.lock";
     private const long LeastPreallocated = 64 * 1024;
     private readonly List<FileStream> _locks = [];
 
@@ -21,9 +22,9 @@ internal sealed class DataDirectory : IDisposable
         try
         {
             CreateAgain();
-            Lock(settings.DataDir);
+            Lock(settings.DataDir, LockName);
             if (settings.LogDir != settings.DataDir)
-                Lock(settings.LogDir);
+                Lock(settings.LogDir, LockName);
         }
         catch
         {
@@ -54,6 +55,9 @@ internal sealed class DataDirectory : IDisposable
             TrustEmptySnapshot = storage.TrustEmptySnapshot,
         };
 
+    /// <summary>Shows the tools that read these files that the log may lack confirmed writes for a while.</summary>
+    public void MarkAsAheadOfLog(StorageSettings settings) => Lock(settings.DataDir, AheadLockName);
+
     /// <summary>Creates missing directories.</summary>
     public void CreateAgain()
     {
@@ -81,9 +85,13 @@ internal sealed class DataDirectory : IDisposable
     }
 
     /// <summary>True if a server has locked this directory.</summary>
-    public static bool IsLocked(string directory)
+    public static bool IsLocked(string directory) => IsHeld(Path.Combine(directory, LockName));
+
+    /// <summary>True if a running server has called <see cref="MarkAsAheadOfLog"/> for this directory.</summary>
+    public static bool IsAheadOfLog(string directory) => IsHeld(Path.Combine(directory, AheadLockName));
+
+    private static bool IsHeld(string path)
     {
-        var path = Path.Combine(directory, LockName);
         try
         {
             if (File.Exists(path))
@@ -129,9 +137,9 @@ internal sealed class DataDirectory : IDisposable
         Disk.SyncDirectory(parent);
     }
 
-    private void Lock(string directory)
+    private void Lock(string directory, string name)
     {
-        var path = Path.Combine(directory, LockName);
+        var path = Path.Combine(directory, name);
         (Disk as FileDisk)?.Owner?.PrepareFile(path);
         try
         {

@@ -1,5 +1,6 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
+using Quoll.Core.Quorum;
 using Quoll.Server.Config;
 using Quoll.Server.Files;
 using Quoll.Server.Loop;
@@ -22,7 +23,7 @@ internal sealed class Rescue(PeerLoop loop, DataDirectory directory, ILogger log
         try
         {
             directory.CreateAgain();
-            if (config.Quorum.Ensemble is not { Voters.Count: > 1 } ensemble)
+            if (config.Quorum.Ensemble is not { } ensemble || SavesTree(ensemble, config))
             {
                 var path = SaveTree();
                 new NewestLogFile(directory.Disk, directory.Snapshots, directory.Logs).Forget();
@@ -42,6 +43,10 @@ internal sealed class Rescue(PeerLoop loop, DataDirectory directory, ILogger log
             logger.NotRescued(directory.Snapshots, e.Message);
         }
     }
+
+    // An observer that is ahead of its log can finish no snapshot. It loses nothing, because its voter has the data.
+    private static bool SavesTree(EnsembleConfig ensemble, ServerConfig config) =>
+        ensemble.Voters.Count <= 1 && (config.Peer.WaitsForOwnDisk || ensemble.Voters.Contains(config.Quorum.ServerId));
 
     private string SaveTree()
     {

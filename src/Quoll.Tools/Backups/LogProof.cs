@@ -7,7 +7,7 @@ namespace Quoll.Tools.Backups;
 /// <summary>Proves that a server's log has all changes between two zxids.</summary>
 internal sealed class LogProof(BackupSource source, TimeProvider clock)
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private readonly HashSet<(Zxid Last, Zxid Next)> _proved = [];
 
@@ -49,15 +49,17 @@ internal sealed class LogProof(BackupSource source, TimeProvider clock)
         for (var start = clock.GetTimestamp(); (last = ReadUpTo(last, confirmed, jumps)) < confirmed;)
         {
             var isLate = source.Ask is null || clock.GetElapsedTime(start) > Timeout;
-            if (source.HasFileBetween(last, confirmed.Next) || (isLate && !isEpochStart))
+            if (source.HasFileBetween(last, confirmed.Next))
                 throw Lacks(last, confirmed);
+            if (isLate && !isEpochStart)
+                throw Lacks(last, confirmed, source.Ask is null ? "" : "the server's disk is slow or hangs, ");
             if (isEpochStart)
             {
                 Unproved = last;
                 break;
             }
 
-            // Apache's server may write a change to disk after it has confirmed it, if other servers had it on disk.
+            // Apache's server, and one with waitForOwnDisk=false, may confirm a change that only others have on disk.
             await Task.Delay(Pause, clock, stop);
         }
 
@@ -67,9 +69,18 @@ internal sealed class LogProof(BackupSource source, TimeProvider clock)
         return last;
     }
 
-    private StorageException Lacks(Zxid after, Zxid next) => new(
-        $"{source.Logs} lacks changes between {after} and {next}: a log file is missing, or {source.Server ?? "the server"} does not use "
-        + "this directory.");
+    /// <summary>Waits until the files have reached a confirmed zxid.</summary>
+    /// <exception cref="StorageException">They do not reach it in time.</exception>
+    public async Task AwaitAsync(Zxid confirmed, CancellationToken stop)
+    {
+        // A member has synced all earlier changes before an epoch begins.
+        if (confirmed.Counter != 0 && !source.Usable.NewestFirst(name => name >= confirmed).Any())
+            await FindEndAsync(new Zxid(confirmed.Value - 1), confirmed, stop);
+    }
+
+    private StorageException Lacks(Zxid after, Zxid next, string otherCause = "") => new(
+        $"{source.Logs} lacks changes between {after} and {next}: {otherCause}a log file is missing, or "
+        + $"{source.Server ?? "the server"} does not use this directory.");
 
     private Zxid ReadUpTo(Zxid last, Zxid confirmed, List<(Zxid Last, Zxid Next)> jumps)
     {

@@ -81,9 +81,14 @@ public sealed class RandomFaultTests : IDisposable
         Environment = number => _disks[number - 1].Environment.Concat(_workers.EnvironmentOf(number)).ToDictionary(),
 
         // docs/reference/ensembles.md requires this setting of Apache's servers.
-        OwnSettings = number =>
-            KindOf(number) == ServerKind.Apache ? ["snapshotSizeFactor=-1"] : _disks[number - 1].MountFor(number),
+        OwnSettings = number => KindOf(number) == ServerKind.Apache
+            ? ["snapshotSizeFactor=-1"]
+            : [.. _disks[number - 1].MountFor(number), .. DiskKeyOf(number)],
     };
+
+    // Server 3 keeps the default, and the last release does not have the key.
+    private static string[] DiskKeyOf(int number) =>
+        number != 3 && OtherAt(number) is null or Embedded ? ["waitForOwnDisk=false"] : [];
 
     private static string? OtherAt(int number) => number % 2 == 0 ? Beside : null;
 

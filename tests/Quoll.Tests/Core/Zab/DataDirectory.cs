@@ -58,7 +58,7 @@ internal sealed class DataDirectory
         _txns.Clear();
         _tree.Database.LastProcessed = name;
         var lane = new DiskLane();
-        var slices = new SnapshotWriter(_tree.Database, lane, new Prng(1));
+        var slices = new SnapshotWriter(_tree.Database, lane, new Prng(1)) { HasLogged = _ => true };
         slices.Begin();
         using var writer = new SnapshotFileWriter(Disk, LogFiles.Directory, name, SnapshotCompression.None);
         for (var next = 0; next < lane.Effects.Count; next++)

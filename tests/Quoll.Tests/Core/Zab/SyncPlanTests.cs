@@ -1,4 +1,5 @@
 using Quoll.Core;
+using Quoll.Core.Requests;
 using Quoll.Core.Zab;
 using Quoll.Protocol;
 
@@ -92,21 +93,22 @@ public sealed class SyncPlanTests
     public void A_transaction_is_committed_with_all_before_it_and_applied_when_it_is_on_disk()
     {
         var proposals = new Proposals(Z.Of(1, 0));
+        var state = new ServingState(new PeerClock(default, 0)) { Proposals = proposals };
         for (var counter = 1; counter <= 3; counter++)
             proposals.Add(Z.Of(1, counter), [(byte)counter]);
 
         proposals.Commit(Z.Of(1, 2));
-        Assert.False(proposals.TryPeekCommitted(out _));
+        Assert.False(state.TryPeekDue(out _));
         proposals.OnSynced(Z.Of(1, 3));
 
         foreach (var expected in new[] { 1, 2 })
         {
-            Assert.True(proposals.TryPeekCommitted(out var proposal));
+            Assert.True(state.TryPeekDue(out var proposal));
             Assert.Equal((Z.Of(1, expected), expected), (proposal.Zxid, proposal.Txn.Span[0]));
-            proposals.RemoveFirst();
+            proposals.RemoveFirst(writeBefore: default);
         }
 
-        Assert.False(proposals.TryPeekCommitted(out _));
+        Assert.False(state.TryPeekDue(out _));
         Assert.Throws<InvariantViolationException>(() => proposals.Commit(Z.Of(1, 1)));
         Assert.Throws<InvariantViolationException>(() => proposals.Add(Z.Of(1, 3), [0]));
     }

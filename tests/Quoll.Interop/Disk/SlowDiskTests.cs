@@ -1,0 +1,135 @@
+using System.Net.Http.Json;
+using Quoll.Client;
+using Quoll.Interop.Admin;
+using Quoll.Interop.Config;
+using Quoll.Interop.Ensembles;
+using Quoll.Interop.Servers;
+using Quoll.Interop.Shell;
+
+namespace Quoll.Interop.Disk;
+
+/// <summary>A follower with <c>waitForOwnDisk=false</c>, whose log lacks writes that it has confirmed.</summary>
+[Trait("server", "Quoll")]
+public sealed class SlowDiskTests : IAsyncLifetime
+{
+    private static readonly string[] Deleted = ["/by-api", "/by-shell"];
+
+    private readonly TempDirectory _files = new();
+    private readonly int _adminPort = LoopbackPorts.Free();
+    private EnsembleRun _ensemble = null!;
+    private ZooKeeperClient _client = null!;
+
+    private ServerProcess Slow => _ensemble.Servers[0];
+
+    private string Fault => _files.File("fault");
+
+    public async ValueTask InitializeAsync()
+    {
+        var faults = await DiskFailureTests.FaultsAsync(_files, Fault);
+        string[] own =
+            ["waitForOwnDisk=false", "admin.enableServer=true", $"admin.serverPort={_adminPort}", "admin.console=write"];
+        _ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(3, "syncLimit=600") with
+        {
+            Leader = 3,
+            OwnSettings = number => number == 1 ? own : [],
+            Environment = number => number == 1 ? faults : null,
+        });
+        _client = await ZooKeeperClient.ConnectAsync(Slow.Address);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        File.Delete(Fault);
+        await _client.DisposeAsync();
+        await _ensemble.DisposeAsync();
+        _files.Dispose();
+    }
+
+    [Fact]
+    [Keys("waitForOwnDisk")]
+    public async Task Each_reader_of_the_files_has_all_confirmed_writes_or_names_the_disk()
+    {
+        await CreateAndDeleteAsync("older");
+        await _client.CreateAsync("/config", "older");
+        await StallAsync();
+        await CreateAndDeleteAsync("newer");
+        var write = $"0x{(await _client.SetAsync("/config", "newer")).Mzxid:x}";
+
+        var (refusals, failures) = (AskApiAsync(write), RunShellAsync());
+        Assert.All(await refusals, answer => Assert.Matches("^503 .*\"disk\"", answer));
+        Assert.All(await failures, result => Assert.Matches("^[1-9] .*disk is slow or hangs", result));
+        Assert.Equal(["config", "zookeeper"], (await _client.GetChildrenAsync("/")).Names.Order());
+
+        var (answers, results) = (AskApiAsync(write), RunShellAsync());
+        File.Delete(Fault);
+        Assert.All(await answers, answer => Assert.StartsWith("200 ", answer, StringComparison.Ordinal));
+        Assert.All((await answers)[..2], answer => Assert.Contains($"\"{write}\"", answer, StringComparison.Ordinal));
+        Assert.All(await results, result => Assert.StartsWith("0 ", result, StringComparison.Ordinal));
+        Assert.All((await results)[..2], result => Assert.Contains("newer", result, StringComparison.Ordinal));
+        foreach (var path in Deleted.Append("/copy"))
+            Assert.Equal("newer", (await _client.GetAsync(path)).Text);
+    }
+
+    [Fact]
+    public async Task The_files_of_a_running_server_are_read_only_if_it_can_be_asked()
+    {
+        await _client.CreateAsync("/config", "value");
+        var shell = new QuollShell(_ensemble.Servers[1].Address);
+        await shell.DoAsync("history", "/config", "--data", Slow.ConfigFile);
+
+        Assert.Matches("^2 .*Pass its configuration file", await RunAsync("history /config --data", Slow.DataDirectory));
+        Slow.Suspend();
+        Assert.Matches("^[1-9] .*is not serving clients", await RunAsync("history /config --data", Slow.ConfigFile));
+        Slow.Kill();
+        Assert.Matches("^0 .*value", await RunAsync("history /config --data", Slow.DataDirectory));
+    }
+
+    private async Task CreateAndDeleteAsync(string data)
+    {
+        foreach (var path in Deleted)
+        {
+            await _client.CreateAsync(path, data);
+            await _client.DeleteAsync(path);
+        }
+    }
+
+    // The write before the hanging sync is in the file, and the later ones are not.
+    private async Task StallAsync()
+    {
+        Assert.Matches("^0 .*older", await RunAsync("history /config --data", Slow.ConfigFile));
+        await File.WriteAllTextAsync(Fault, "sync-hangs");
+        await _client.SetAsync("/", "");
+        await Slow.UntilSaidAsync($"the disk of {Slow.VersionDirectory} hangs");
+    }
+
+    private async Task<string[]> AskApiAsync(string write)
+    {
+        using var api = new ApiPort(_adminPort) { User = $"digest super:{ServerProcess.SuperPassword}" };
+        return await Task.WhenAll(
+            SendAsync("changes?after=0x0&follow=false"),
+            SendAsync("changes?below=/config"),
+            SendAsync($"difference?below=/config&since={write}"),
+            SendAsync("restore/config", new { since = write, until = write, dryRun = true }),
+            SendAsync("undelete/by-api", new { }));
+
+        async Task<string> SendAsync(string path, object? body = null)
+        {
+            using var content = body is null ? null : JsonContent.Create(body);
+            var (status, text) = await api.TrySendAsync(body is null ? HttpMethod.Get : HttpMethod.Post, path, content);
+            return $"{status} {text}";
+        }
+    }
+
+    private Task<string[]> RunShellAsync() => Task.WhenAll(
+        RunAsync("history /config --data", Slow.ConfigFile),
+        RunAsync("get /config --at 0s --data", Slow.ConfigFile),
+        RunAsync("undelete /by-shell --yes --data", Slow.ConfigFile),
+        RunAsync("restore --subtree /config --into /copy --yes", Slow.ConfigFile),
+        RunAsync("backup", _files.File("backups"), "--data", Slow.ConfigFile));
+
+    private async Task<string> RunAsync(string words, params string[] paths)
+    {
+        var (code, printed) = await new QuollShell(Slow.Address).RunAsync([.. words.Split(' '), .. paths]);
+        return $"{code} {string.Join(' ', printed)}";
+    }
+}
