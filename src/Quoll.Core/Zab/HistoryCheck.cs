@@ -67,7 +67,12 @@ internal sealed class HistoryCheck(Ensemble ensemble, MasterPort master, long ep
     }
 
     /// <summary>Null if the learner may truncate its history at this zxid, or replace it by a tree of this zxid.</summary>
-    public Refusal? BeforeReplacing(Zxid zxid) => info is null && zxid < Mark ? Lacks(zxid) : null;
+    /// <remarks>
+    /// A damaged server gives way, and keeps a copy. A master without a table would accept its history as soon as its
+    /// own zxids have passed it, and the two trees would differ.
+    /// </remarks>
+    public Refusal? BeforeReplacing(Zxid zxid) =>
+        info is null && zxid < Mark && ensemble.Keeper.Floor is null ? Lacks(zxid) : null;
 
     /// <summary>The table of the history after the master's tree has replaced it.</summary>
     public EpochTable TableOfSnapshot(Zxid zxid)

@@ -72,6 +72,21 @@ public sealed class DamagedDiskTests
         Assert.False(Said(server, NoticeKind.WritesLost));
     }
 
+    // Once that leader's zxids had passed this server's, it would continue this history as if it were its own.
+    [Fact]
+    public void A_damaged_voter_sets_its_history_aside_under_a_leader_of_another_make_that_lacks_it()
+    {
+        using var server = new SteppedServer(SteppedServer.Options(1, Three), Damaged(2, mark: 4).Disk);
+        var leader = new ScriptedLeader(server, 1).Elect();
+        leader.Greet();
+
+        leader.SendTree(Z.Of(1, 0), new DataDirectory()).Finish();
+
+        Assert.Empty(server.ZnodesOnDisk());
+        Assert.NotEmpty(server.FilesAside);
+        Assert.True(Said(server, NoticeKind.WritesLost));
+    }
+
     [Fact]
     public void Deleting_the_record_ends_the_wait()
     {
