@@ -1,7 +1,6 @@
 using System.Net.Http.Json;
 using Quoll.Client;
 using Quoll.Interop.Admin;
-using Quoll.Interop.Config;
 using Quoll.Interop.Ensembles;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
