@@ -65,19 +65,22 @@ internal static partial class Sources
     public static async Task<BackupSource> OpenCurrentAsync(Invocation invocation, string data, string? logs)
     {
         var files = OpenWholeServer(data, logs);
-        if (!DataDirectory.IsAheadOfLog(files.DataDir))
+        if (AheadNote.Read(files.Disk, files.DataDir, files.Snapshots) is not var (server, needsTls))
             return files;
 
-        // Only the configuration says which server uses these files: --server may name the target of a restore.
-        var cause = $"The server of {files.DataDir} has waitForOwnDisk=false, so its files may lack confirmed writes";
-        var server = ServerAccess.OwnAddressOf(invocation, data)
-            ?? throw new UsageException($"{cause}. Pass its configuration file instead, so that it can be asked.");
-        var answer = await AskedServer.AskAsync(server, invocation.Tls, invocation.Stop);
-        if (answer is not { Serves: true, IsReadOnly: false, Zxid: { } last })
+        // The server's own note says whom to ask, because --server may name the target of a restore.
+        if (needsTls)
+            ServerAccess.Adopt(invocation, data);
+        var answer = await AskedServer.AskAsync(server, needsTls ? invocation.Tls : null, invocation.Stop);
+        if (answer.IsReadOnly)
+            return files;   // its log was synced before it gave up its role
+        if (answer is not { Serves: true, Zxid: { } last })
         {
             throw new ShellException(
-                $"{cause}, and {server} is not serving clients ({(answer.Answers ? answer.Mode : answer.Why)}). "
-                + "Use another server's files, or stop this server to read what it has.");
+                $"The server of {files.DataDir} has waitForOwnDisk=false, so its files may lack confirmed writes. "
+                + $"Its last write is unknown, because {server} is not serving clients "
+                + $"({(answer.Answers ? answer.Mode : answer.Why)}). Use another server's files. If you stop this "
+                + "server instead, its files can be read, but may lack its last writes.");
         }
 
         var running = files with { Server = server, Ask = () => Task.FromResult(new Zxid(last)) };

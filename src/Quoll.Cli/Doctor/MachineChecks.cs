@@ -112,7 +112,7 @@ internal static class MachineChecks
             $"A write to {directory} takes {median:0.0} ms to reach the disk (median; slowest: {worst:0.0} ms)");
         return isLog && median > SlowWrite
             ? Finding.Warn(what + ".", "Every write waits this long. Move dataLogDir to a faster, dedicated disk. "
-                + "In an ensemble, waitForOwnDisk=false keeps one slow disk from delaying clients.")
+                + "Quoll's members can hide one slow disk from their clients with waitForOwnDisk=false.")
             : Finding.Ok(what);
     }
 

@@ -7,11 +7,10 @@ namespace Quoll.Cli.Shell;
 internal static class ServerAccess
 {
     /// <summary>Does nothing for backups, a data directory or a snapshot.</summary>
-    public static string? Adopt(Invocation invocation, string source) => Adopt(invocation, ConfigIn(source));
-
-    /// <summary>Adopts a configuration, and returns its server's address. Null if the source is none.</summary>
-    public static string? OwnAddressOf(Invocation invocation, string source) =>
-        ConfigIn(source) is { } config ? Adopt(invocation, config) ?? AddressOf(invocation, config) : null;
+    public static string? Adopt(Invocation invocation, string source) =>
+        File.Exists(source) && !Sources.IsSnapshot(source)
+            ? Adopt(invocation, ServerConfigReader.ReadForTool(source, Environment.GetEnvironmentVariable).Config)
+            : null;
 
     /// <summary>Makes the key's file and its server the defaults. Returns the address; null without the key.</summary>
     public static string? Adopt(Invocation invocation, ServerConfig? config)
@@ -20,13 +19,7 @@ internal static class ServerAccess
         if (config?.ClientConfigurationFile is not { } file || shell.IsInteractive || shell.Connected is not null)
             return null;
         shell.Settings.DefaultConfiguration = file;
-        return shell.Settings.DefaultServer = AddressOf(invocation, config);
+        return shell.Settings.DefaultServer =
+            invocation.Tls is null ? OwnAddress.Of(config) : OwnAddress.ForTls(config);
     }
-
-    private static string AddressOf(Invocation invocation, ServerConfig config) =>
-        invocation.Tls is null ? OwnAddress.Of(config) : OwnAddress.ForTls(config);
-
-    private static ServerConfig? ConfigIn(string source) => File.Exists(source) && !Sources.IsSnapshot(source)
-        ? ServerConfigReader.ReadForTool(source, Environment.GetEnvironmentVariable).Config
-        : null;
 }

@@ -10,7 +10,6 @@ internal sealed class DataDirectory : IDisposable
 {
     public const string LockName = "quoll.lock";
 
-    private const string AheadLockName = "quoll.ahead.lock";
     private const long LeastPreallocated = 64 * 1024;
     private readonly List<FileStream> _locks = [];
 
@@ -22,9 +21,9 @@ internal sealed class DataDirectory : IDisposable
         try
         {
             CreateAgain();
-            Lock(settings.DataDir, LockName);
+            Lock(settings.DataDir);
             if (settings.LogDir != settings.DataDir)
-                Lock(settings.LogDir, LockName);
+                Lock(settings.LogDir);
         }
         catch
         {
@@ -55,9 +54,6 @@ internal sealed class DataDirectory : IDisposable
             TrustEmptySnapshot = storage.TrustEmptySnapshot,
         };
 
-    /// <summary>Shows the tools that read these files that the log may lack confirmed writes for a while.</summary>
-    public void MarkAsAheadOfLog(StorageSettings settings) => Lock(settings.DataDir, AheadLockName);
-
     /// <summary>Creates missing directories.</summary>
     public void CreateAgain()
     {
@@ -85,13 +81,9 @@ internal sealed class DataDirectory : IDisposable
     }
 
     /// <summary>True if a server has locked this directory.</summary>
-    public static bool IsLocked(string directory) => IsHeld(Path.Combine(directory, LockName));
-
-    /// <summary>True if a running server has called <see cref="MarkAsAheadOfLog"/> for this directory.</summary>
-    public static bool IsAheadOfLog(string directory) => IsHeld(Path.Combine(directory, AheadLockName));
-
-    private static bool IsHeld(string path)
+    public static bool IsLocked(string directory)
     {
+        var path = Path.Combine(directory, LockName);
         try
         {
             if (File.Exists(path))
@@ -137,9 +129,9 @@ internal sealed class DataDirectory : IDisposable
         Disk.SyncDirectory(parent);
     }
 
-    private void Lock(string directory, string name)
+    private void Lock(string directory)
     {
-        var path = Path.Combine(directory, name);
+        var path = Path.Combine(directory, LockName);
         (Disk as FileDisk)?.Owner?.PrepareFile(path);
         try
         {

@@ -192,7 +192,7 @@ internal sealed class RunningPeer
             else
                 _context.Logger.Failed(e is IOException ? "a storage error occurred" : "an internal check failed", e);
             if (e is FilesDeletedException or DirectoryNotFoundException)
-                new Rescue(Loop, Directory, _context.Logger).Run(_context.Config);
+                new Rescue(Loop, Directory, _context.Logger).Run(_context.Current());
         }
         finally
         {

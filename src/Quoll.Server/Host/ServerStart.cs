@@ -87,8 +87,7 @@ internal sealed class ServerStart(ServerConfig config, ILoggerFactory loggers, P
                 Owner = new(_context.Logger.OwnerNotChanged),
             };
             var directory = Own(new DataDirectory(config.Storage, disk));
-            if (!config.Peer.WaitsForOwnDisk && config.Quorum.Ensemble is not null)
-                directory.MarkAsAheadOfLog(config.Storage);
+            AheadNote.Save(directory, config);
             var peer = new RunningPeer(_context, directory, PeerSettings.Of(config, share));
             _loop = peer.Loop;
             OpenAudit();

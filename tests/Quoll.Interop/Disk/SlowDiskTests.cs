@@ -74,11 +74,11 @@ public sealed class SlowDiskTests : IAsyncLifetime
     {
         await _client.CreateAsync("/config", "value");
         var shell = new QuollShell(_ensemble.Servers[1].Address);
-        await shell.DoAsync("history", "/config", "--data", Slow.ConfigFile);
+        await shell.DoAsync("history", "/config", "--data", Slow.DataDirectory);
 
-        Assert.Matches("^2 .*Pass its configuration file", await RunAsync("history /config --data", Slow.DataDirectory));
         Slow.Suspend();
-        Assert.Matches("^[1-9] .*is not serving clients", await RunAsync("history /config --data", Slow.ConfigFile));
+        var (code, printed) = await shell.RunAsync("history", "/config", "--data", Slow.DataDirectory);
+        Assert.Matches($"^1 .*{Slow.Address} is not serving clients", $"{code} {string.Join(' ', printed)}");
         Slow.Kill();
         Assert.Matches("^0 .*value", await RunAsync("history /config --data", Slow.DataDirectory));
     }
@@ -122,7 +122,7 @@ public sealed class SlowDiskTests : IAsyncLifetime
     private Task<string[]> RunShellAsync() => Task.WhenAll(
         RunAsync("history /config --data", Slow.ConfigFile),
         RunAsync("get /config --at 0s --data", Slow.ConfigFile),
-        RunAsync("undelete /by-shell --yes --data", Slow.ConfigFile),
+        RunAsync("undelete /by-shell --yes --data", Slow.DataDirectory),
         RunAsync("restore --subtree /config --into /copy --yes", Slow.ConfigFile),
         RunAsync("backup", _files.File("backups"), "--data", Slow.ConfigFile));
 
