@@ -76,7 +76,7 @@ internal static partial class ServerLogMessages
     [LoggerMessage(9, LogLevel.Critical, "the server must stop: {What}")]
     public static partial void Failed(this ILogger logger, string what, Exception? exception);
 
-    [LoggerMessage(10, LogLevel.Warning, "syncing the log took {Ms} ms; all writes had to wait for this fsync")]
+    [LoggerMessage(10, LogLevel.Warning, "syncing the log took {Ms} ms; this server stored no other write meanwhile")]
     public static partial void SlowSync(this ILogger logger, long ms);
 
     [LoggerMessage(11, LogLevel.Information, "snapshot written: {Path}, {Bytes} bytes")]

@@ -93,7 +93,7 @@ internal sealed class LogThread : IDisposable
                 continue;
             OnFailure(new IOException(
                 $"the transaction log disk has not responded for {WaitsFor.TotalSeconds:0} s; the pending writes "
-                + "were not acknowledged"));
+                + "are not stored on this server"));
             return;
         }
 
