@@ -70,19 +70,20 @@ internal static class DirectoryReader
 
         // Without fsync, any power cut can leave the mark beyond the log. A server without data has other rules.
         var hasOwnData = !report.Empty && !state.IsLost && state.RejoinsFrom is null;
-        if (hasOwnData && files.Log.ForceSync && VotesAmongOthers(state, options))
+        if (hasOwnData && files.Log.ForceSync && NeedsFloor(state, options, floor.HasGapIn(logged)))
             state.Floor = floor;
     }
 
-    // The basic election does not show whether all voters look for a leader.
-    private static bool VotesAmongOthers(RecoveredState state, PeerOptions options)
+    // The basic election does not show whether all voters look for a leader. An observer catches up from the end of its
+    // log in any case, but only a floor makes it ask for the snapshot that fills a gap.
+    private static bool NeedsFloor(RecoveredState state, PeerOptions options, bool hasGap)
     {
         if (options.Ensemble is not { } configured || options.ElectionAlg == ElectionAlgorithm.Basic)
             return false;
         var current = Membership.Newer(configured, options.ReconfigEnabled ? state.Members : null);
         var next = options.ReconfigEnabled ? state.NextMembers ?? current : current;
         var voters = current.Voters.Union(next.Voters).ToList();
-        return voters.Count > 1 && voters.Contains(options.ServerId);
+        return voters.Contains(options.ServerId) ? voters.Count > 1 : hasGap;
     }
 
     // Apache's server applies changes while it writes a snapshot, and only the log completes that. Under its later name

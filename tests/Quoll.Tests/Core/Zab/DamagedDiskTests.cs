@@ -87,6 +87,19 @@ public sealed class DamagedDiskTests
         Assert.True(Said(server, NoticeKind.WritesLost));
     }
 
+    // An observer gets no floor, and without a further write, no digest would show the gap.
+    [Fact]
+    public void An_observer_whose_log_lacks_the_end_of_an_epoch_serves_only_the_whole_tree()
+    {
+        static DataDirectory Log(int last) => new DataDirectory().Log(1, 1, last).Log(2, 1, 1).Epochs(2, 2);
+        using var ensemble = new SteppedEnsemble(
+            SteppedServer.Config(3, observers: 1), Log(5), Log(5), Log(5), WithRecord(Log(2), Log(5), Z.Of(1, 5)));
+
+        ensemble.Run();
+
+        Assert.Equal([.. Five, "/n2-1"], ensemble.AssertSame());
+    }
+
     [Fact]
     public void Deleting_the_record_ends_the_wait()
     {
