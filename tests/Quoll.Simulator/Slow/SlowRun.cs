@@ -278,7 +278,18 @@ public sealed class SlowRun
             server.Disk.Capacity = 0;
         leader.Lanes.SyncTime = 50_000;
         _world.WriteBulk(_simulation.AnyOf([20_000, 60_000, 200_000]));
-        _world.RunUndisturbed(_simulation.Random.Next(SyncTime, 3 * SyncTime));
+        var voters = FollowersOf(leader).Append(leader).ToList();
+        for (var left = _simulation.Random.Next(SyncTime, 3 * SyncTime); left > 0; left -= 500)
+        {
+            _world.RunUndisturbed(Math.Min(left, 500));
+
+            // The voters' logs may have much space reserved. An observer that is full long before them rightly leaves.
+            var longAgo = _simulation.Now - (SyncTime * 500L);
+            if (voters.TrueForAll(voter => voter.Lanes.StuckSince is not null))
+                continue;
+            foreach (var observer in Servers.Except(voters).Where(server => server.Lanes.StuckSince < longAgo))
+                observer.Disk.Capacity = long.MaxValue;
+        }
     }
 
     // A new leader gives all sessions the same deadline.
