@@ -22,6 +22,10 @@ public static class Telemetry
         "db.client.operation.duration", "s", "Duration of requests, from the call to the answer.",
         advice: Buckets([0.0001, 0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10]));
 
+    private static readonly Histogram<double> JobDuration = Meter.CreateHistogram(
+        "zookeeper.job.run.duration", "s", "Duration of the runs of scheduled jobs in this process.",
+        advice: Buckets([0.1, 1, 10, 60, 300, 900, 3600, 4 * 3600, 12 * 3600]));
+
     private static readonly Counter<long> Changes = Meter.CreateCounter<long>(
         "zookeeper.client.session.changes", "{change}", "Changes of the connection's state.");
 
@@ -51,6 +55,9 @@ public static class Telemetry
         Changes.Add(1, new KeyValuePair<string, object?>("zookeeper.client.state", change.State.ToString()));
 
     internal static void OnCallbackFailed() => FailedCallbacks.Add(1);
+
+    internal static void OnJobRun(string path, string outcome, TimeSpan duration) => JobDuration.Record(
+        duration.TotalSeconds, new TagList { { "zookeeper.path", path }, { "zookeeper.job.outcome", outcome } });
 
     internal static void OnBegin(Request request)
     {

@@ -63,7 +63,7 @@ public sealed record PeerOptions
         init;
     }
 
-    /// <summary>A committed transaction is applied only once this server's log has it (<c>waitForOwnDisk</c>).</summary>
+    /// <summary>A transaction is applied only once this server's log has it (<c>waitForOwnDisk</c>).</summary>
     internal bool WaitsForOwnDisk { get; init; } = true;
 
     /// <summary>

@@ -122,7 +122,7 @@ internal sealed class SnapshotWriter
             Continue();
     }
 
-    /// <summary>A snapshot gets its name only when the log has reached it. A crash would otherwise leave a gap.</summary>
+    /// <summary>A snapshot gets its name only when the log has reached it. Otherwise a crash leaves a gap.</summary>
     public void EndIfLogged()
     {
         if (!_awaitsLog || !HasLogged(_zxid))

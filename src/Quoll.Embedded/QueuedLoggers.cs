@@ -9,23 +9,14 @@ namespace Quoll.Embedded;
 /// </summary>
 internal sealed class QueuedLoggers(ILoggerFactory inner) : ILoggerFactory
 {
-    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
-
-    private readonly LogQueue _queue = new(
-        inner.CreateLogger(EmbeddedLogMessages.Category),
-        item => ThreadPool.UnsafeQueueUserWorkItem(item, preferLocal: false));
+    private readonly LogQueue _queue = new(inner.CreateLogger(EmbeddedLogMessages.Category));
 
     public ILogger CreateLogger(string categoryName) => new Logger(inner.CreateLogger(categoryName), _queue);
 
     public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
 
-    /// <summary>Waits until the queued lines are written, unless the log hangs.</summary>
-    public Task FlushAsync()
-    {
-        var written = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _queue.Add(written.SetResult);
-        return Task.WhenAny(written.Task, Task.Delay(FlushTimeout));
-    }
+    /// <inheritdoc cref="LogQueue.FlushAsync"/>
+    public Task FlushAsync() => _queue.FlushAsync();
 
     public void Dispose()
     {

@@ -14,7 +14,8 @@ public interface IScheduledJob
     /// </param>
     /// <param name="leadership">The lock that this host holds during the run. Use it to fence writes, and do not
     /// dispose of it.</param>
-    /// <param name="cancellationToken">Fires when the lock may be lost, or 15 seconds after the host has begun to stop.
-    /// The run then counts as interrupted, even if it returns normally.</param>
+    /// <param name="cancellationToken">Fires when the lock may be lost, or 15 seconds before the stopping host's
+    /// <c>ShutdownTimeout</c> ends. The run then counts as interrupted, even if it returns normally. Also fires at
+    /// <see cref="JobOptions.RunTimeout"/>, and the run has then failed.</param>
     Task ExecuteAsync(DateTimeOffset due, LockHandle leadership, CancellationToken cancellationToken);
 }

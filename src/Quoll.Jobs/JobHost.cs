@@ -1,8 +1,11 @@
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
 using Quoll.Client;
+using Quoll.Client.Session;
 using Quoll.Recipes;
 
 namespace Quoll.Jobs;
@@ -11,18 +14,40 @@ namespace Quoll.Jobs;
 internal sealed class JobHost<T>(ZooKeeperClient client, JobPlan plan, IServiceProvider services) : BackgroundService
     where T : class, IScheduledJob
 {
-    private readonly ILogger _logger =
-        services.GetService<ILoggerFactory>()?.CreateLogger(JobLogMessages.Category) ?? NullLogger.Instance;
+    /// <summary>The part of the host's time for a stop that remains for the outcome and for other services.</summary>
+    private static readonly TimeSpan Reserve = TimeSpan.FromSeconds(15);
 
-    // A host stops its services one after the other. While it waits for one job, the others must start nothing, and
-    // their 15 seconds must pass, too.
-    private readonly CancellationToken _applicationStopping =
-        services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
+    private readonly LogQueue _log = new(
+        services.GetService<ILoggerFactory>()?.CreateLogger(JobLogMessages.Category) ?? NullLogger.Instance);
+
+    private readonly IHostApplicationLifetime? _application = services.GetService<IHostApplicationLifetime>();
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, _applicationStopping);
-        await new JobRunner(client, plan, WorkAsync, _logger).RunAsync(stop.Token).ConfigureAwait(false);
+        // A host stops its services one after the other. While it waits for one job, the others must start nothing, and
+        // their time must pass, too.
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(
+            stoppingToken, _application?.ApplicationStopping ?? CancellationToken.None);
+        var timed = _application is null ? plan : plan with { StopTimeout = TimeForRun() };
+        if (_application?.ApplicationStarted is { IsCancellationRequested: false } started)
+        {
+            _log.AwaitsStart(plan.Path);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(started, stop.Token);
+            await Task.Delay(Timeout.Infinite, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await new JobRunner(client, timed, WorkAsync, _log).RunAsync(stop.Token).ConfigureAwait(false);
+        await _log.FlushAsync().ConfigureAwait(false);
+    }
+
+    // Only a program with a host has the assembly of HostOptions, which is loaded when this method is first called.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private TimeSpan TimeForRun()
+    {
+        var allowed = services.GetService<IOptions<HostOptions>>()?.Value.ShutdownTimeout ?? TimeSpan.Zero;
+        if (allowed == Timeout.InfiniteTimeSpan)
+            return JobPlan.HighestLimit;
+        return allowed - Reserve > JobPlan.DefaultStopTimeout ? allowed - Reserve : JobPlan.DefaultStopTimeout;
     }
 
     // An exception of the job's constructor or its Dispose counts as a failure of the run.

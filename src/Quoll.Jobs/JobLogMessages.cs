@@ -50,4 +50,21 @@ internal static partial class JobLogMessages
     [LoggerMessage(12, LogLevel.Warning,
         "Job {Path} discards the record of its run for {Due:u}, because it is only {Now:u}. The clocks were set back")]
     public static partial void Discarded(this ILogger logger, string path, DateTimeOffset due, DateTimeOffset now);
+
+    [LoggerMessage(13, LogLevel.Information, "Job {Path} is paused, and skips its run for {Due:u}")]
+    public static partial void SkippedInPause(this ILogger logger, string path, DateTimeOffset due);
+
+    [LoggerMessage(14, LogLevel.Warning,
+        "The record of job {Path} was deleted, and its leader restores it. To retire a job, first stop its copies")]
+    public static partial void RecordDeleted(this ILogger logger, string path);
+
+    [LoggerMessage(15, LogLevel.Error,
+        "Job {Path} cancels its run for {Due:u} after {RunTimeout}. No other run can start until this one has ended")]
+    public static partial void TimedOut(this ILogger logger, string path, DateTimeOffset due, TimeSpan runTimeout);
+
+    [LoggerMessage(16, LogLevel.Information, "Job {Path} waits until the application has started")]
+    public static partial void AwaitsStart(this ILogger logger, string path);
+
+    [LoggerMessage(17, LogLevel.Warning, "Check the schedule of job {Path}: {Warning}")]
+    public static partial void ScheduleIsDoubtful(this ILogger logger, string path, string warning);
 }

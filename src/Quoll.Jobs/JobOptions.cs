@@ -1,3 +1,9 @@
+using System.ComponentModel;
+using System.Globalization;
+using System.Text;
+using System.Text.Json.Serialization;
+using Microsoft.Extensions.Configuration;
+
 namespace Quoll.Jobs;
 
 /// <summary>The options of a scheduled job. If hosts differ, those of the current leader apply.</summary>
@@ -8,17 +14,45 @@ public sealed record JobOptions
     /// forward, a skipped 02:30 runs at 03:00. When they go back, a repeated time runs once, unless the schedule's
     /// minute or hour has a wildcard, a range or a step.
     /// </summary>
-    public string TimeZone { get; init; } = "UTC";
+    public string TimeZone { get => BoundTimeZone; init => BoundTimeZone = value; }
 
     /// <summary>
     /// How late a run may start, for example after all hosts were down. A later one is recorded as missed. The default
     /// is one hour, and the minimum one second.
     /// </summary>
-    public TimeSpan MaxDelay { get; init; } = TimeSpan.FromHours(1);
+    public TimeSpan MaxDelay { get => BoundMaxDelay; init => BoundMaxDelay = value; }
 
     /// <summary>
     /// How often one scheduled time may start. The default is 1. A run that has failed or was interrupted starts again
     /// after ten seconds, until the next scheduled time, regardless of <see cref="MaxDelay"/>.
     /// </summary>
-    public int Attempts { get; init; } = 1;
+    public int Attempts { get => BoundAttempts; init => BoundAttempts = value; }
+
+    /// <summary>
+    /// After this time, a run is cancelled, and has failed. It keeps the lock until it returns. The default is no
+    /// limit, and the minimum one second.
+    /// </summary>
+    public TimeSpan? RunTimeout { get; set; }
+
+    /// <summary>
+    /// <see cref="TimeZone"/> for the configuration binder of trimmed programs, which skips <c>init</c> properties.
+    /// </summary>
+    [ConfigurationKeyName(nameof(TimeZone)), EditorBrowsable(EditorBrowsableState.Never), JsonIgnore]
+    public string BoundTimeZone { get; set; } = "UTC";
+
+    /// <summary><see cref="MaxDelay"/> for the configuration binder of trimmed programs.</summary>
+    [ConfigurationKeyName(nameof(MaxDelay)), EditorBrowsable(EditorBrowsableState.Never), JsonIgnore]
+    public TimeSpan BoundMaxDelay { get; set; } = TimeSpan.FromHours(1);
+
+    /// <summary><see cref="Attempts"/> for the configuration binder of trimmed programs.</summary>
+    [ConfigurationKeyName(nameof(Attempts)), EditorBrowsable(EditorBrowsableState.Never), JsonIgnore]
+    public int BoundAttempts { get; set; } = 1;
+
+    private bool PrintMembers(StringBuilder builder)
+    {
+        builder.Append(
+            CultureInfo.InvariantCulture,
+            $"TimeZone = {TimeZone}, MaxDelay = {MaxDelay}, Attempts = {Attempts}, RunTimeout = {RunTimeout}");
+        return true;
+    }
 }

@@ -11,22 +11,46 @@ internal sealed record JobPlan(string Path, JobSchedule Schedule, TimeSpan MaxDe
     /// <summary>The child of a job's znode that holds its <see cref="JobRecord"/>.</summary>
     public const string RecordName = "record";
 
+    /// <summary>The ephemeral child of a job's znode that asks its leader for a run.</summary>
+    public const string RequestName = "run";
+
     /// <summary>No run starts exactly on time, so with a much lower limit all runs would be missed.</summary>
-    public static readonly TimeSpan LowestMaxDelay = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan LowestLimit = TimeSpan.FromSeconds(1);
+
+    public static readonly TimeSpan DefaultStopTimeout = TimeSpan.FromSeconds(15);
+
+    /// <summary>A timer takes at most 49 days. A longer limit counts as this.</summary>
+    public static readonly TimeSpan HighestLimit = TimeSpan.FromDays(49);
+
+    public TimeSpan? RunTimeout { get; init => field = value > HighestLimit ? HighestLimit : value; }
+
+    /// <summary>After a stop, a run has this long to finish.</summary>
+    public TimeSpan StopTimeout
+    {
+        get;
+        init => field = value > HighestLimit ? HighestLimit : value;
+    } = DefaultStopTimeout;
 
     public string LeaderPath => $"{Path}/{LeaderName}";
 
     public string RecordPath => $"{Path}/{RecordName}";
+
+    public string RequestPath => $"{Path}/{RequestName}";
 
     /// <summary>Checks a user's settings, without a server.</summary>
     /// <exception cref="ArgumentException">A setting is invalid. The message names it and the cause.</exception>
     public static JobPlan Create(string path, string schedule, JobOptions options)
     {
         ZnodePaths.ValidateBelowRoot(path);
-        if (options.MaxDelay < LowestMaxDelay)
+        if (options.MaxDelay < LowestLimit)
             throw new ArgumentException($"MaxDelay is {options.MaxDelay}, but must be at least one second.");
         if (options.Attempts < 1)
             throw new ArgumentException($"Attempts is {options.Attempts}, but must be 1 or more.");
-        return new JobPlan(path, ScheduleParser.Parse(schedule, options.TimeZone), options.MaxDelay, options.Attempts);
+        if (options.RunTimeout < LowestLimit)
+            throw new ArgumentException($"RunTimeout is {options.RunTimeout}, but must be at least one second.");
+        return new JobPlan(path, ScheduleParser.Parse(schedule, options.TimeZone), options.MaxDelay, options.Attempts)
+        {
+            RunTimeout = options.RunTimeout,
+        };
     }
 }

@@ -8,6 +8,10 @@ internal sealed record JobRecord
 {
     public const string KnownFormat = "quoll-job/1";
 
+    /// <summary>The same, while the job is paused. Versions that know no pause cannot read it, and so start nothing.
+    /// </summary>
+    public const string PausedFormat = "quoll-job/1-paused";
+
     public string Format { get; init; } = KnownFormat;
 
     /// <summary>The schedule of the latest leader. With <see cref="TimeZone"/>, it only informs operators.</summary>
@@ -23,6 +27,17 @@ internal sealed record JobRecord
 
     public JobRun? Last { get; init; }
 
+    [JsonIgnore]
+    public bool IsPaused => Format == PausedFormat;
+
+    /// <summary>The runs since the last success that have failed, were interrupted or were missed.</summary>
+    [JsonIgnore]
+    public int Failures => Last switch
+    {
+        null or { Outcome: JobOutcome.Succeeded } => 0,
+        _ => (Last.FailuresBefore ?? 0) + (Last.Outcome == JobOutcome.Running ? 0 : 1),
+    };
+
     [JsonExtensionData]
     public Dictionary<string, JsonElement>? UnknownFields { get; set; }
 
@@ -33,7 +48,7 @@ internal sealed record JobRecord
         {
             // Another format may give the same fields other types.
             var format = JsonSerializer.Deserialize(data, JobJson.Default.RecordHeader)?.Format;
-            if (format is not (null or KnownFormat))
+            if (format is not (null or KnownFormat or PausedFormat))
             {
                 throw new InvalidDataException(
                     $"The record has the format '{format}', but this version knows only {KnownFormat}. Upgrade Quoll.");
@@ -82,6 +97,12 @@ internal sealed record JobRun
     public required JobOutcome Outcome { get; init; }
 
     public string? Detail { get; init; }
+
+    /// <summary>
+    /// <see cref="JobRecord.Failures"/> before this run. It belongs to the run, so that a success under a version that
+    /// does not count ends the count, too. Such a version writes none.
+    /// </summary>
+    public int? FailuresBefore { get; init; }
 
     [JsonExtensionData]
     public Dictionary<string, JsonElement>? UnknownFields { get; set; }

@@ -7,18 +7,16 @@ namespace Quoll.Jobs;
 
 /// <summary>
 /// One copy of a scheduled job, in an application or in the shell. It stands for election until it is stopped, and
-/// runs a <see cref="JobTerm"/> whenever it leads. All its timers use the client's <see cref="TimeProvider"/>.
+/// runs a <see cref="JobTerm"/> whenever it leads. All its timers use the client's <see cref="TimeProvider"/>. Its log
+/// must not block, or the leader would keep the job from all other copies.
 /// </summary>
 internal sealed class JobRunner(ZooKeeperClient client, JobPlan plan, JobWork work, ILogger logger)
 {
     /// <summary>After a failure, a copy stays out of the election, so that a broken host cannot keep the job.</summary>
     private static readonly TimeSpan Resignation = TimeSpan.FromSeconds(10);
 
-    /// <summary>After a stop, a run has this long to finish.</summary>
-    public static readonly TimeSpan TimeForRun = TimeSpan.FromSeconds(15);
-
-    /// <summary>After a stop, the servers have this long to store an outcome. A .NET host waits 30 seconds.</summary>
-    private static readonly TimeSpan TimeForWrites = TimeSpan.FromSeconds(25);
+    /// <summary>After the time for a run to stop, the servers have this much longer to store its outcome.</summary>
+    private static readonly TimeSpan TimeForWrites = TimeSpan.FromSeconds(10);
 
     /// <summary>The name of this copy in the election and in the record.</summary>
     public string Identity { get; init; } = new ElectionOptions().Identity;
@@ -33,13 +31,15 @@ internal sealed class JobRunner(ZooKeeperClient client, JobPlan plan, JobWork wo
         var clock = client.Options.TimeProvider;
         var next = plan.Schedule.Describe(plan.Schedule.NextAfter(clock.GetUtcNow()));
         logger.Scheduled(plan.Path, plan.Schedule.Text, next);
+        if (plan.Schedule.Warning is { } warning)
+            logger.ScheduleIsDoubtful(plan.Path, warning);
 
         using var endOfRun = new CancellationTokenSource(Timeout.InfiniteTimeSpan, clock);
         using var endOfWrites = new CancellationTokenSource(Timeout.InfiniteTimeSpan, clock);
         using var onStop = stop.Register(() =>
         {
-            endOfRun.CancelAfter(TimeForRun);
-            endOfWrites.CancelAfter(TimeForWrites);
+            endOfRun.CancelAfter(plan.StopTimeout);
+            endOfWrites.CancelAfter(plan.StopTimeout + TimeForWrites);
         });
         while (!stop.IsCancellationRequested)
         {
@@ -51,10 +51,10 @@ internal sealed class JobRunner(ZooKeeperClient client, JobPlan plan, JobWork wo
         async Task LeadAsync(LockHandle leadership, CancellationToken over)
         {
             logger.Leads(plan.Path, leadership.FencingToken);
-            var term = new JobTerm(client, plan, work, logger, leadership)
+            var worker = new JobWorker(client, plan, work, logger, leadership) { EndOfRun = endOfRun.Token };
+            var term = new JobTerm(client, plan, worker, logger, leadership)
             {
                 Identity = Identity,
-                EndOfRun = endOfRun.Token,
                 EndOfWrites = endOfWrites.Token,
             };
             try

@@ -16,9 +16,12 @@ internal sealed class JobSchedule(string text, CronExpression cron, TimeZoneInfo
     /// <summary>True if the job also runs in the hour that repeats when the clocks go back.</summary>
     private readonly bool _isInterval = text.StartsWith("@hourly", StringComparison.OrdinalIgnoreCase)
         || text.StartsWith("@every", StringComparison.OrdinalIgnoreCase)
-        || text.Split(' ').Take(2).Any(field => field.AsSpan().ContainsAny("*?-/"));
+        || text.Split(' ').SkipLast(3).TakeLast(2).Any(field => field.AsSpan().ContainsAny("*?-/"));
 
     public string Text { get; } = text;
+
+    /// <summary>Set if the author may have meant other times.</summary>
+    public string? Warning { get; init; }
 
     public string TimeZone => zone.Id;
 

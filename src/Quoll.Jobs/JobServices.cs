@@ -15,9 +15,9 @@ public static class JobServices
     /// </summary>
     /// <param name="services">The program's services, which must have a <see cref="ZooKeeperClient"/>.</param>
     /// <param name="path">The job's znode. The job creates the children <c>leader</c> and <c>record</c>.</param>
-    /// <param name="schedule">Five fields as in a crontab, such as <c>30 2 * * *</c>, or a macro such as <c>@daily</c>.
-    /// </param>
-    /// <param name="options">The time zone, the limit for late runs, and the number of attempts.</param>
+    /// <param name="schedule">Five fields as in a crontab, such as <c>30 2 * * *</c>; six fields that begin with
+    /// the seconds; or a macro such as <c>@daily</c>.</param>
+    /// <param name="options">The time zone, the limits for late and for long runs, and the number of attempts.</param>
     /// <param name="key">The name of the client, if it is one of several.</param>
     /// <exception cref="ArgumentException">The path, the schedule or an option is invalid, or another job of these
     /// services has the same path and client.</exception>
@@ -40,7 +40,7 @@ public static class JobServices
             provider => new JobHost<T>(ClientOf(provider, key), plan, provider));
     }
 
-    private static ZooKeeperClient ClientOf(IServiceProvider provider, string? key) => key is null
+    internal static ZooKeeperClient ClientOf(IServiceProvider provider, string? key) => key is null
         ? provider.GetRequiredService<ZooKeeperClient>()
         : provider.GetRequiredKeyedService<ZooKeeperClient>(key);
 

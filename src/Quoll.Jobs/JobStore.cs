@@ -1,18 +1,24 @@
+using Microsoft.Extensions.Logging;
 using Quoll.Client;
+using Quoll.Protocol;
 using Quoll.Recipes;
 using Quoll.Recipes.Queueing;
 
 namespace Quoll.Jobs;
 
-/// <summary>A leader's access to the server's clock and to the record. Each write checks the lock.</summary>
-internal sealed class JobStore(ZooKeeperClient client, JobPlan plan, LockHandle leadership)
+/// <summary>
+/// A leader's access to the server's clock, the record, and the request for a run. Each write checks the lock. An
+/// operator may change or delete the record at any time.
+/// </summary>
+internal sealed class JobStore(ZooKeeperClient client, JobPlan plan, LockHandle leadership, ILogger logger)
 {
     private readonly ZooKeeperClient _client = client.InSession(leadership.Session);
     private readonly TimeProvider _clock = client.Options.TimeProvider;
+    private readonly RetryPauses _pauses = new(client);
     private DateTimeOffset _serverTime;
     private long _serverTimeReadAt;
-    private JobRecord? _stored;
-    private int _version;
+    private JobRecord? _known;
+    private Protocol.Records.Stat? _stat;   // null while the server has no record
 
     /// <summary>The server's time, continued by the monotonic clock since <see cref="ReadClockAsync"/>.</summary>
     public DateTimeOffset Now =>
@@ -27,32 +33,102 @@ internal sealed class JobStore(ZooKeeperClient client, JobPlan plan, LockHandle 
         return _serverTime;
     }
 
-    /// <summary>Returns null before the job's first start.</summary>
+    /// <summary>
+    /// Returns null before the job's first start. For a deleted record, returns what this leader knew of it, because a
+    /// new record would drop an owed run and a pause. The next write restores it.
+    /// </summary>
     /// <exception cref="InvalidDataException">This version cannot read the record.</exception>
     public async Task<JobRecord?> ReadAsync(CancellationToken cancellation)
     {
         var found = await _client.RepeatAsync(token => _client.TryGetAsync(plan.RecordPath, token), cancellation)
             .ConfigureAwait(false);
-        _version = found?.Stat.Version ?? 0;
-        _stored = found is { } znode ? JobRecord.Read(znode.Data) : null;
-        return _stored;
+        if (found is { } znode)
+            _known = JobRecord.Read(znode.Data);
+        else if (_stat is not null)
+            logger.RecordDeleted(plan.Path);
+        _stat = found?.Stat;
+        return _known;
     }
 
-    /// <summary>Replaces the record that was read or written last. Fails if another client has changed it.</summary>
-    public async Task WriteAsync(JobRecord record, CancellationToken cancellation)
+    /// <summary>True if an operator waits for a run.</summary>
+    public async Task<bool> HasRequestAsync(CancellationToken cancellation) => IsRequest(
+        await _client.RepeatAsync(token => _client.ExistsAsync(plan.RequestPath, token), cancellation)
+            .ConfigureAwait(false));
+
+    /// <summary>
+    /// Replaces the record that was read or written last. False after a conflict or a lost reply: the next read then
+    /// shows whether the write was applied.
+    /// </summary>
+    /// <param name="record">The new record.</param>
+    /// <param name="takesRequest">Delete the request for a run in the same transaction.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    public async Task<bool> TryWriteAsync(JobRecord record, bool takesRequest, CancellationToken cancellation)
     {
-        var (fenced, path) = (leadership.Fenced, plan.RecordPath);
-        if (_stored is null)
+        if (_stat is not null && record == _known)
+            return true;
+        var write = new Transaction();
+        if (_stat is null)
+            write.Create(plan.RecordPath, record.ToBytes());
+        else
+            write.Set(plan.RecordPath, record.ToBytes(), _stat.Value.Version);
+        if (takesRequest)
+            write.Delete(plan.RequestPath);
+        try
         {
-            await fenced.CreateConfirmedAsync(path, record.ToBytes(), default, cancellation).ConfigureAwait(false);
+            var results = await leadership.Fenced.CommitAsync(write, cancellation).ConfigureAwait(false);
+            (_known, _stat) = (record, results[0].Stat ?? default);
+            return true;
         }
-        else if (record != _stored)
+        catch (ZooKeeperException e) when (IsConflict(e) || Retry.Passes(e))
         {
-            var stat = await fenced.SetConfirmedAsync(path, record.ToBytes(), _version, cancellation)
-                .ConfigureAwait(false);
-            _version = stat.Version;
+            // After the sync, a lost request cannot arrive any more.
+            await _pauses.PauseAsync(cancellation).ConfigureAwait(false);
+            await _client.RepeatAsync(token => _client.SyncAsync(plan.Path, token), cancellation).ConfigureAwait(false);
+            return false;
         }
-
-        _stored = record;
     }
+
+    /// <summary>
+    /// Changes the current record, as long as its last run is this one. Also waits for a server that refuses writes,
+    /// for example because its disk is full: the client may move to another one, and keep its lock.
+    /// </summary>
+    public async Task AmendAsync(JobRun run, Func<JobRecord, JobRecord> change, CancellationToken cancellation)
+    {
+        for (var record = _known; record?.Last == run; record = await ReadAsync(cancellation).ConfigureAwait(false))
+        {
+            try
+            {
+                if (await TryWriteAsync(change(record), takesRequest: false, cancellation).ConfigureAwait(false))
+                    return;
+            }
+            catch (ZooKeeperException e) when (Retry.IsRefusedForNow(e))
+            {
+                await _pauses.PauseAsync(cancellation).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Waits until a time of the server's clock, or until the record or the request has changed.</summary>
+    public async Task WaitAsync(DateTimeOffset until, bool hadRequest, CancellationToken cancellation)
+    {
+        var record = await WatchAsync(plan.RecordPath, cancellation).ConfigureAwait(false);
+        using var recordWatch = record.Watch;
+        var request = await WatchAsync(plan.RequestPath, cancellation).ConfigureAwait(false);
+        using var requestWatch = request.Watch;
+        var left = until - Now;
+        var hasChanged = record.Value?.Version != _stat?.Version || IsRequest(request.Value) != hadRequest;
+        if (left <= TimeSpan.Zero || hasChanged)
+            return;
+        Task changed = Task.WhenAny(recordWatch.Changed, requestWatch.Changed);
+        await changed.WaitAsync(left, _clock, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    // A persistent znode of that name belongs to somebody else, such as another job below this one.
+    private static bool IsRequest(Protocol.Records.Stat? stat) => stat is { EphemeralOwner: not 0 };
+
+    private static bool IsConflict(ZooKeeperException e) =>
+        e.Error is ErrorCode.BadVersion or ErrorCode.NoNode or ErrorCode.NodeExists;
+
+    private ValueTask<Watched<Protocol.Records.Stat?>> WatchAsync(string path, CancellationToken cancellation) =>
+        _client.RepeatAsync(token => _client.ExistsAndWatchAsync(path, token), cancellation);
 }

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Quoll.Client;
 using Quoll.Recipes;
-using Quoll.Recipes.Queueing;
 
 namespace Quoll.Jobs;
 
@@ -9,7 +8,8 @@ namespace Quoll.Jobs;
 /// The work of a job's leader. A run starts only after the server has confirmed the write that marks it as running and
 /// moves <see cref="JobRecord.Next"/> past it. So no later leader can start the same attempt again.
 /// </summary>
-internal sealed class JobTerm(ZooKeeperClient client, JobPlan plan, JobWork work, ILogger logger, LockHandle leadership)
+internal sealed class JobTerm(
+    ZooKeeperClient client, JobPlan plan, JobWorker worker, ILogger logger, LockHandle leadership)
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan MaxClockDifference = TimeSpan.FromMinutes(5);
@@ -20,7 +20,7 @@ internal sealed class JobTerm(ZooKeeperClient client, JobPlan plan, JobWork work
     /// <summary>A run that is further ahead was recorded while the clocks were wrong.</summary>
     private static readonly TimeSpan MaxAhead = TimeSpan.FromHours(1);
 
-    private readonly JobStore _store = new(client, plan, leadership);
+    private readonly JobStore _store = new(client, plan, leadership, logger);
     private readonly TimeProvider _clock = client.Options.TimeProvider;
 
     private enum Decision
@@ -30,9 +30,6 @@ internal sealed class JobTerm(ZooKeeperClient client, JobPlan plan, JobWork work
     }
 
     public required string Identity { get; init; }
-
-    /// <summary>Cancels a run, some time after a stop.</summary>
-    public required CancellationToken EndOfRun { get; init; }
 
     /// <summary>
     /// Cancels the writes before and after a run, some time after a stop. These continue when the lock only may be
@@ -59,10 +56,15 @@ internal sealed class JobTerm(ZooKeeperClient client, JobPlan plan, JobWork work
         }
 
         var record = Update(await _store.ReadAsync(over).ConfigureAwait(false), now);
-        await _store.WriteAsync(record, over).ConfigureAwait(false);
-        return record.Next <= now
-            ? await RunOwedAsync(record, now, over).ConfigureAwait(false)
-            : await RetryOrSleepAsync(record, now, over).ConfigureAwait(false);
+        if (!await _store.TryWriteAsync(record, takesRequest: false, over).ConfigureAwait(false))
+            return Decision.Continue;
+
+        // No run starts before its time by either clock, because a job may ask its host for the date.
+        var isRequested = await _store.HasRequestAsync(over).ConfigureAwait(false);
+        var step = new Step(record, now, ownTime < now ? ownTime : now, isRequested);
+        return record.Next <= step.Present
+            ? await HandleOwedAsync(step, over).ConfigureAwait(false)
+            : await RunOrSleepAsync(step, over).ConfigureAwait(false);
     }
 
     // Settles what earlier leaders have left, and applies this copy's schedule. A run that is owed stays owed.
@@ -93,110 +95,108 @@ internal sealed class JobTerm(ZooKeeperClient client, JobPlan plan, JobWork work
         };
     }
 
-    private async Task<Decision> RunOwedAsync(JobRecord record, DateTimeOffset now, CancellationToken over)
+    private async Task<Decision> HandleOwedAsync(Step step, CancellationToken over)
     {
-        var (due, next) = (plan.Schedule.LatestUntil(now, record.Next), plan.Schedule.NextAfter(now));
+        var (record, present) = (step.Record, step.Present);
+        var due = plan.Schedule.LatestUntil(present, record.Next);
+        var handled = record with { Next = plan.Schedule.NextAfter(present) };
+        if (record.IsPaused)
+        {
+            if (await _store.TryWriteAsync(handled, takesRequest: false, over).ConfigureAwait(false))
+                logger.SkippedInPause(plan.Path, due);
+            return Decision.Continue;
+        }
+
         if (due > record.Next)
             logger.Skipped(plan.Path, record.Next, due);
-        if (now - due <= plan.MaxDelay)
-        {
-            var running = record with { Next = next, Last = NewRun(due, 1, now) };
-            return await RunOnceAsync(record, running, over).ConfigureAwait(false);
-        }
+        if (present - due <= plan.MaxDelay)
+            return await RunOnceAsync(step, handled with { Last = NewRun(step, due, 1) }, over).ConfigureAwait(false);
 
-        var missed = NewRun(due, 0, null).End(new JobResult(JobOutcome.Missed, "no copy could start it in time"), now);
-        await _store.WriteAsync(record with { Next = next, Last = missed }, over).ConfigureAwait(false);
-        logger.Missed(plan.Path, due, plan.MaxDelay);
+        var why = new JobResult(JobOutcome.Missed, "no copy could start it in time");
+        var missed = NewRun(step, due, 0).End(why, step.Now) with { Started = null };
+        if (await _store.TryWriteAsync(handled with { Last = missed }, takesRequest: false, over).ConfigureAwait(false))
+            logger.Missed(plan.Path, due, plan.MaxDelay);
         return Decision.Continue;
     }
 
-    private async Task<Decision> RetryOrSleepAsync(JobRecord record, DateTimeOffset now, CancellationToken over)
+    private async Task<Decision> RunOrSleepAsync(Step step, CancellationToken over)
     {
-        var sleep = Shorter(record.Next - now, MaxSleep);
-        if (record.Last is { Outcome: JobOutcome.Failed or JobOutcome.Interrupted } last
-            && last.Attempt < plan.Attempts)
+        var sleep = Shorter(step.Record.Next - step.Present, MaxSleep);
+        if (ExtraRunOf(step) is var (run, wait))
         {
-            var untilRetry = RetryPause - (now - (last.Ended ?? last.Due));
-            if (untilRetry <= TimeSpan.Zero)
-            {
-                var running = record with { Last = NewRun(last.Due, last.Attempt + 1, now) };
-                return await RunOnceAsync(record, running, over).ConfigureAwait(false);
-            }
-
-            sleep = Shorter(sleep, untilRetry);
+            if (wait <= TimeSpan.Zero)
+                return await RunOnceAsync(step, step.Record with { Last = run }, over).ConfigureAwait(false);
+            sleep = Shorter(sleep, wait);
         }
 
-        // The requests since the reading of the clock may have waited for a server.
-        var left = now + sleep - _store.Now;
-        if (left > TimeSpan.Zero)
-            await Background.PauseAsync(left, _clock, over).ConfigureAwait(false);
+        await _store.WaitAsync(step.Now + sleep, step.IsRequested, over).ConfigureAwait(false);
         return Decision.Continue;
     }
 
-    private async Task<Decision> RunOnceAsync(JobRecord before, JobRecord running, CancellationToken over)
+    // A retry or a requested run, and the time until it may start.
+    private (JobRun Run, TimeSpan Wait)? ExtraRunOf(Step step)
+    {
+        var last = step.Record.Last;
+        if (step.Record.IsPaused)
+            return null;
+        if (last is { Outcome: JobOutcome.Failed or JobOutcome.Interrupted } && last.Attempt < plan.Attempts)
+        {
+            var wait = step.IsRequested ? TimeSpan.Zero : RetryPause - (step.Now - (last.Ended ?? last.Due));
+            return (NewRun(step, last.Due, last.Attempt + 1), wait);
+        }
+
+        if (!step.IsRequested)
+            return null;
+
+        // A requested run gets a second of its own, so that its time stays a unique key.
+        var second = DateTimeOffset.FromUnixTimeSeconds(step.Present.ToUnixTimeSeconds());
+        var due = last?.Due >= second ? last.Due.AddSeconds(1) : second;
+        return (NewRun(step, due, 1), due - step.Present);
+    }
+
+    private async Task<Decision> RunOnceAsync(Step step, JobRecord running, CancellationToken over)
     {
         over.ThrowIfCancellationRequested();
-        await _store.WriteAsync(running, EndOfWrites).ConfigureAwait(false);
-        if (leadership.IsLost || over.IsCancellationRequested)
+        var run = running.Last!;
+        if (!await _store.TryWriteAsync(running, step.IsRequested, EndOfWrites).ConfigureAwait(false)
+            && (await _store.ReadAsync(EndOfWrites).ConfigureAwait(false))?.Last != run)
+            return Decision.Continue;
+
+        // The run has not begun, so the next leader may have it. A request that was taken cannot be put back.
+        if ((leadership.IsLost || over.IsCancellationRequested) && !step.IsRequested)
         {
-            // The run has not begun, so the next leader may have it.
-            await _store.WriteAsync(before, EndOfWrites).ConfigureAwait(false);
+            await _store.AmendAsync(run, Unclaimed, EndOfWrites).ConfigureAwait(false);
             return Decision.Resign;
         }
 
-        var run = running.Last!;
-        var result = await WorkAsync(run).ConfigureAwait(false);
-        var hasSucceeded = result.Outcome == JobOutcome.Succeeded;
-        var ended = running with
-        {
-            Last = run.End(result, _store.Now),
-            LastSuccess = hasSucceeded ? run.Due : running.LastSuccess,
-        };
-        await _store.WriteAsync(ended, EndOfWrites).ConfigureAwait(false);
+        var result = leadership.IsLost ? JobResult.LockLost : await worker.RunAsync(run).ConfigureAwait(false);
+        var (ended, hasSucceeded) = (run.End(result, _store.Now), result.Outcome == JobOutcome.Succeeded);
+        await _store.AmendAsync(run, Ended, EndOfWrites).ConfigureAwait(false);
         return hasSucceeded ? Decision.Continue : Decision.Resign;
+
+        JobRecord Unclaimed(JobRecord record) => record with { Next = step.Record.Next, Last = step.Record.Last };
+
+        JobRecord Ended(JobRecord record) =>
+            record with { Last = ended, LastSuccess = hasSucceeded ? run.Due : record.LastSuccess };
     }
 
-    private async Task<JobResult> WorkAsync(JobRun run)
-    {
-        // A hold fires as early as the lock's own token, and the client logs the exceptions of its callbacks.
-        using var hold = leadership.Session.Hold();
-        using var onLoss = leadership.Lost.Register(hold.Lose);
-        using var onStop = EndOfRun.Register(hold.Lose);
-        logger.Starts(plan.Path, run.Due, run.Attempt);
-        JobResult result;
-        Exception? error = null;
-        try
-        {
-            result = await work(run, leadership, hold.Lost).ConfigureAwait(false);
-        }
-#pragma warning disable CA1031 // A failing job must not end the program. Its exception is logged and recorded.
-        catch (Exception e)
-#pragma warning restore CA1031
-        {
-            result = new JobResult(JobOutcome.Failed, $"{e.GetType().Name}: {e.Message}");
-            error = e is OperationCanceledException && hold.IsLost ? null : e;
-        }
-
-        if (hold.IsLost)
-            result = EndOfRun.IsCancellationRequested ? JobResult.Stopped : JobResult.LockLost;
-        if (result.Outcome == JobOutcome.Succeeded)
-            logger.Succeeded(plan.Path, run.Due, run.Attempt);
-        else if (result.Outcome == JobOutcome.Failed)
-            logger.Failed(error, plan.Path, run.Due, run.Attempt, result.Detail);
-        else
-            logger.Interrupted(error, plan.Path, run.Due, run.Attempt, result.Detail);
-        return result;
-    }
-
-    private JobRun NewRun(DateTimeOffset due, int attempt, DateTimeOffset? started) => new()
+    private JobRun NewRun(Step step, DateTimeOffset due, int attempt) => new()
     {
         Due = due,
         Attempt = attempt,
         By = Identity,
         Token = leadership.FencingToken,
-        Started = started,
+        Started = step.Now,
         Outcome = JobOutcome.Running,
+        FailuresBefore = step.Record.Failures,
     };
 
     private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
+
+    /// <summary>What the leader has read at the beginning of a step.</summary>
+    /// <param name="Record">The stored record.</param>
+    /// <param name="Now">The server's time.</param>
+    /// <param name="Present">The earlier of that and this host's time.</param>
+    /// <param name="IsRequested">An operator waits for a run.</param>
+    private readonly record struct Step(JobRecord Record, DateTimeOffset Now, DateTimeOffset Present, bool IsRequested);
 }

@@ -1,25 +1,24 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Cronos;
 
 namespace Quoll.Jobs;
 
 /// <summary>Reads a schedule and its time zone, and explains those that it refuses.</summary>
-internal static class ScheduleParser
+internal static partial class ScheduleParser
 {
+    private static readonly string[] Weekdays = ["SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"];
+
     /// <exception cref="ArgumentException">The schedule or the zone is invalid.</exception>
     public static JobSchedule Parse(string schedule, string timeZone)
     {
         ArgumentNullException.ThrowIfNull(schedule);
         var fields = schedule.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
         var text = string.Join(' ', fields);
-        if (!text.StartsWith('@') && fields.Length != 5)
-        {
-            throw Invalid(text, "It must have five fields (minute, hour, day of month, month, day of week), but has "
-                + $"{fields.Length}. There is no field for seconds or years.");
-        }
-
+        if (!text.StartsWith('@') && WhyWrongFields(fields) is { } why)
+            throw Invalid(text, why);
         var cron = ParseCron(text, fields);
-        if (fields is [_, _, not ("*" or "?"), _, not ("*" or "?")])
+        if (fields is [.., not ("*" or "?"), _, not ("*" or "?")])
         {
             throw Invalid(text, "It restricts both the day of month and the day of week, and cron programs disagree on "
                 + "what that means. Write * for one of them. The first Monday of a month is MON#1.");
@@ -27,14 +26,59 @@ internal static class ScheduleParser
 
         if (cron.GetNextOccurrence(DateTime.UnixEpoch) is null)
             throw Invalid(text, "It would never run, because none of its months has that day.");
-        return new JobSchedule(text, cron, FindZone(timeZone));
+        var doubt = DoubtAboutWeekdays(fields);
+        if (doubt is not null && fields.Length == 6)
+            throw Invalid(text, doubt);
+        var warning = doubt is null ? null : $"It runs on {WithNames(fields[^1], sunday: 0)}. {doubt}";
+        return new JobSchedule(text, cron, FindZone(timeZone)) { Warning = warning };
     }
+
+    // Amazon's schedules have six fields, too, but no seconds. Their ? is then in the place of the hours or the month.
+    private static string? WhyWrongFields(string[] fields) => fields switch
+    {
+        [_, _, _, _, _] => null,
+        [_, _, "?", _, _, var year] => WithoutYear(fields, year),
+        [_, _, _, _, "?", var year] => WithoutYear(fields, year),
+        ["?", _, _, _, _, _] or [_, "?", _, _, _, _] => "? may stand only for the day of month or the day of week.",
+        [_, _, _, _, _, _] => null,
+        [_, _, _, _, _, _, var year] => WithoutYear(fields, year),
+        _ => "It must have five fields (minute, hour, day of month, month, day of week), or six that begin with the "
+            + $"seconds, but has {fields.Length}.",
+    };
+
+    private static string WithoutYear(string[] fields, string year)
+    {
+        const string Why = "Its last field seems to be a year, and there is no field for years.";
+        if (year is not ("*" or "?"))
+            return Why;
+
+        // Quartz and Amazon both count Sunday as 1.
+        string[] same = [.. fields[..^2], WithNames(fields[^2], sunday: 1)];
+        return $"{Why} Write '{string.Join(' ', same)}'.";
+    }
+
+    // A crontab has no ?, so the schedule comes from a program that may count the days in another way.
+    private static string? DoubtAboutWeekdays(string[] fields)
+    {
+        if (fields is not [.. var before, "?", var month, var days] || !DayNumber().IsMatch(days))
+            return null;
+
+        // Quartz has no day 0.
+        if (DayNumber().Matches(days).Any(number => number.Value[^1] == '0'))
+            return null;
+        var start = $"{string.Join(' ', before)} ? {month}";
+        return $"Quartz counts Sunday as 1, and Spring as 0. Write '{start} {WithNames(days, sunday: 1)}' for Quartz's "
+            + $"meaning, or '{start} {WithNames(days, sunday: 0)}' for Spring's.";
+    }
+
+    private static string WithNames(string days, int sunday) => DayNumber().Replace(days, number =>
+        number.Value[^1] - '0' - sunday is >= 0 and var day ? Weekdays[day % Weekdays.Length] : number.Value);
 
     private static CronExpression ParseCron(string text, string[] fields)
     {
         try
         {
-            return CronExpression.Parse(text);
+            return CronExpression.Parse(text, fields.Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard);
         }
         catch (MissingSeedException)
         {
@@ -50,12 +94,23 @@ internal static class ScheduleParser
     {
         if (fields[0].StartsWith('@'))
         {
-            return "Use a macro such as @hourly, @daily, @weekly, @monthly or @yearly, or five fields. "
-                + "For every five minutes, write '*/5 * * * *'.";
+            const string Macros = "Use a macro such as @hourly, @daily, @weekly, @monthly or @yearly, or five fields.";
+            var isStep = fields is ["@every", [.. var number, 'm']] && int.TryParse(number, out var minutes)
+                && minutes is > 0 and < 60 && 60 % minutes == 0;
+            return isStep ? $"{Macros} Write '*/{fields[1][..^1]} * * * *'." : Macros;
         }
 
-        if (StepOf(fields[0]) >= 60 || StepOf(fields[1]) >= 24)
-            return "A step must be below 60 for minutes, and below 24 for hours. For every hour, write '0 * * * *'.";
+        // A step of exactly 60 minutes or 24 hours selects only the first one. A longer one has no such equivalent.
+        var (times, days) = (fields[..^3], fields[^3..]);
+        int LimitOf(int place) => place == times.Length - 1 ? 24 : 60;
+        if (times.Where((field, place) => StepOf(field) >= LimitOf(place)).Any())
+        {
+            const string Why = "A step must be below 60 for seconds and minutes, and below 24 for hours.";
+            var same = times.Select((field, place) => field == $"*/{LimitOf(place)}" ? "0" : field).ToList();
+            var isValid = !same.Where((field, place) => StepOf(field) >= LimitOf(place)).Any();
+            return isValid ? $"{Why} Write '{string.Join(' ', same.Concat(days))}'." : Why;
+        }
+
         var names = fields.SelectMany(field => field.Split(',', '-')).Where(part => part.All(char.IsAsciiLetter));
         return names.Any(name => name.Length > 3) ? "Names of days and months have three letters, such as MON." : null;
     }
@@ -63,12 +118,26 @@ internal static class ScheduleParser
     private static int StepOf(string field) =>
         field.Split('/') is [_, var text] && int.TryParse(text, CultureInfo.InvariantCulture, out var step) ? step : 1;
 
-    private static TimeZoneInfo FindZone(string name) => TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone)
-        ? zone
-        : throw new ArgumentException(
-            $"The time zone '{name}' was not found on this machine. On Linux, install the package tzdata, and use a "
-            + "name such as Europe/Berlin, with its capitals. On Windows, use a name that 'tzutil /l' lists.");
+    private static TimeZoneInfo FindZone(string name)
+    {
+        if (TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone))
+            return zone;
+        var offset = WholeHours().Match(name);
+        var advice = offset.Success
+            ? "Use a name such as Europe/Berlin, which also follows summer time. This fixed offset has the name "
+                + $"Etc/GMT{(offset.Groups[1].Value == "+" ? '-' : '+')}{offset.Groups[2]}, with the opposite sign."
+            : "On Linux, install the package tzdata, and use a name such as Europe/Berlin, with its capitals. On "
+                + "Windows, use a name that 'tzutil /l' lists.";
+        throw new ArgumentException($"The time zone '{name}' was not found on this machine. {advice}");
+    }
 
     private static ArgumentException Invalid(string text, string why) =>
         new($"The schedule '{text}' is invalid. {why}");
+
+    // Not the number of a week after #, or a step after /.
+    [GeneratedRegex(@"(?<=^|[,-])0?[0-7](?![0-9])")]
+    private static partial Regex DayNumber();
+
+    [GeneratedRegex(@"\A(?:UTC|GMT)?([+-])0?(1[0-2]|[1-9])(?::00)?\z")]
+    private static partial Regex WholeHours();
 }

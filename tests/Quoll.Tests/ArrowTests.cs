@@ -89,7 +89,7 @@ public class ArrowTests
         ["Interop"] =
         [
             "Server", "Client", "Recipes", "Extensions", "DistributedLock", "Cli", "Differential", "AspireHost",
-            "Simulator", "TestKit",
+            "Jobs", "Simulator", "TestKit",
         ],
         ["Differential"] = ["TestKit"],
         ["TestKit"] = ["Protocol"],

@@ -9,7 +9,8 @@ internal sealed class CronCommand(ShellContext shell)
     private const string Help =
         "Run a program on a schedule, on one of several hosts; without a program, show the status of such jobs.\n"
         + "quoll cron /jobs/report --schedule '30 2 * * *' -- ./report.sh\n"
-        + "quoll cron /jobs";
+        + "quoll cron /jobs\n"
+        + "quoll cron /jobs/report --pause";
 
     private static readonly JobOptions Defaults = new();
 
@@ -23,7 +24,8 @@ internal sealed class CronCommand(ShellContext shell)
     };
 
     private readonly Option<string> _schedule = ShellCommands.Value<string>(
-        "--schedule", "Five fields as in a crontab, in quotes, or a macro such as @daily.", "schedule");
+        "--schedule", "In quotes: five fields as in a crontab, six that begin with seconds, or a macro like @daily.",
+        "schedule");
 
     private readonly Option<string> _zone = ShellCommands.Value<string>(
         "--time-zone", "The time zone of the schedule, such as Europe/Berlin. Default: UTC.", "zone");
@@ -34,22 +36,39 @@ internal sealed class CronCommand(ShellContext shell)
     private readonly Option<int> _attempts = ShellCommands.Number(
         "--attempts", "How often a scheduled time may start if its runs fail or are interrupted.", Defaults.Attempts);
 
+    private readonly Option<TimeSpan?> _runTimeout =
+        ShellCommands.Time("--run-timeout", "Stop a run after this time, and count it as failed. Default: no limit.");
+
+    private readonly Option<TimeSpan?> _stopTimeout =
+        ShellCommands.Time("--stop-timeout", "How long a run may go on after SIGTERM or Ctrl+C. Default: 15s.");
+
     private readonly Option<string> _containers = RunCommands.ContainersBelow();
+    private readonly CronActions _actions = new();
 
-    private Option[] JobFlags => [_schedule, _zone, _maxDelay, _attempts, _containers];
+    private Option[] JobFlags => [_schedule, _zone, _maxDelay, _attempts, _runTimeout, _stopTimeout, _containers];
 
-    public Command Create() => shell.Define("cron", Help, RunAsync, [_path, _program, .. JobFlags]);
+    public Command Create() => shell.Define("cron", Help, RunAsync, [_path, _program, .. JobFlags, .. _actions.Flags]);
 
     private Task RunAsync(Invocation invocation)
     {
+        var given = Array.Find(JobFlags, flag => invocation.Parsed.GetResult(flag) is { Implicit: false });
+        if (Array.FindAll(_actions.Flags, invocation.Get) is [var action, .. var others])
+        {
+            if (others is [_, ..] || given is not null || invocation.Get(_program) is [_, ..])
+                throw new UsageException($"{action.Name} takes only the job's path, without a program or its options.");
+            return _actions.RunAsync(invocation, action, invocation.Get(_path));
+        }
+
         if (invocation.Get(_program) is [_, ..] command)
         {
             var plan = PlanOf(invocation);
-            var copy = new CronCopy(command, invocation);
-            return copy.RunAsync(RunCommands.ClientOf(invocation, _containers), plan);
+            var copy = new CronCopy(command, invocation, plan);
+            if (invocation.Get(_zone) is null)
+                copy.WarnIfHostIsNotInUtc();
+            return copy.RunAsync(RunCommands.ClientOf(invocation, _containers));
         }
 
-        if (Array.Find(JobFlags, flag => invocation.Parsed.GetResult(flag) is { Implicit: false }) is { } given)
+        if (given is not null)
         {
             throw new UsageException($"{given.Name} needs a program, as in: -- ./report.sh. "
                 + $"To see the status of jobs, leave {given.Name} out.");
@@ -67,13 +86,17 @@ internal sealed class CronCommand(ShellContext shell)
             TimeZone = invocation.Get(_zone) ?? Defaults.TimeZone,
             MaxDelay = invocation.Get(_maxDelay) ?? Defaults.MaxDelay,
             Attempts = invocation.Get(_attempts),
+            RunTimeout = invocation.Get(_runTimeout),
         };
 
         // The library's messages would name its properties.
-        if (options.MaxDelay < JobPlan.LowestMaxDelay)
+        if (options.MaxDelay < JobPlan.LowestLimit)
             throw new UsageException($"{_maxDelay.Name} must be at least one second.");
         if (options.Attempts < 1)
             throw new UsageException($"{_attempts.Name} must be 1 or more.");
-        return JobPlan.Create(invocation.Get(_path), schedule, options);
+        if (options.RunTimeout < JobPlan.LowestLimit)
+            throw new UsageException($"{_runTimeout.Name} must be at least one second.");
+        var plan = JobPlan.Create(invocation.Get(_path), schedule, options);
+        return plan with { StopTimeout = invocation.Get(_stopTimeout) ?? plan.StopTimeout };
     }
 }

@@ -1,13 +1,22 @@
 using Microsoft.Extensions.Logging;
 using Quoll.Client;
+using Quoll.Client.Session;
 using Quoll.Protocol;
 
 namespace Quoll.Cli.Shell;
 
-/// <summary>The log of <c>cron</c>. It goes to standard error, because standard output belongs to the job.</summary>
+/// <summary>
+/// The log of <c>cron</c>. It goes to standard error, because standard output belongs to the job. No caller waits for
+/// it, because a leader behind a stalled pipe would keep the job from all other copies.
+/// </summary>
 internal sealed class CronLog(ShellConsole console) : ILogger
 {
     private static readonly TimeSpan OutageReportInterval = TimeSpan.FromMinutes(1);
+
+    private LogQueue Queue => LazyInitializer.EnsureInitialized(ref field, () => new LogQueue(this));
+
+    /// <inheritdoc cref="LogQueue.FlushAsync"/>
+    public Task FlushAsync() => Queue.FlushAsync();
 
     public void Note(string text) => Write(console.Note, text);
 
@@ -73,6 +82,9 @@ internal sealed class CronLog(ShellConsole console) : ILogger
     }
 
     // systemd's journal adds the time itself.
-    private void Write(Action<string> write, string text) =>
-        write(console.ErrorPrefix.Length > 0 ? text : $"{DateTimeOffset.UtcNow:u} {text}");
+    private void Write(Action<string> write, string text)
+    {
+        var line = console.ErrorPrefix.Length > 0 ? text : $"{DateTimeOffset.UtcNow:u} {text}";
+        Queue.Add(() => write(line));
+    }
 }

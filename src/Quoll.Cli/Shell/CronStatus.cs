@@ -1,4 +1,5 @@
-using Quoll.Client;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using Quoll.Jobs;
 using Quoll.Recipes.Watching;
 
@@ -10,6 +11,11 @@ internal static class CronStatus
     /// <summary>So many jobs are read at once, and shown in one table. This bounds the memory.</summary>
     private const int Page = 256;
 
+    private const string None = "-";
+
+    private static readonly string[] Heads =
+        ["job", "schedule", "zone", " copies", "last run", "outcome", "last success", "next run"];
+
     public static async Task ShowAsync(Invocation invocation, string root)
     {
         var client = await invocation.ConnectAsync();
@@ -17,10 +23,13 @@ internal static class CronStatus
         var (found, troubled) = (0, 0);
         await foreach (var paths in FindAsync(invocation, root).Chunk(Page))
         {
-            var jobs = await Task.WhenAll(paths.Select(path => ReadAsync(client, path, invocation.Stop)));
+            var jobs = await Task.WhenAll(
+                paths.Select(path => JobControl.ReadStatusAsync(client, path, invocation.Stop)));
             Show(invocation, jobs);
+            foreach (var alert in jobs.SelectMany(job => job.Reasons.Select(reason => $"{job.Path}: {reason.Text}")))
+                invocation.Console.Error(alert.ReplaceLineEndings(" "));
             found += jobs.Length;
-            troubled += jobs.Count(job => job.Alerts.Any());
+            troubled += jobs.Count(job => job.Alerts.Count > 0);
         }
 
         if (found == 0)
@@ -41,33 +50,35 @@ internal static class CronStatus
         }
     }
 
-    private static async Task<JobStatus> ReadAsync(ZooKeeperClient client, string path, CancellationToken stop)
-    {
-        var job = new JobStatus(path, DateTimeOffset.UtcNow);
-        try
-        {
-            var election = await client.TryGetChildrenAsync(Subtree.Join(path, JobPlan.LeaderName), stop);
-            job = job with { Copies = election?.Names.Length ?? 0 };
-            var record = await client.GetAsync(Subtree.Join(path, JobPlan.RecordName), stop);
-            return job with { Record = JobRecord.Read(record.Data) };
-        }
-        catch (Exception e) when (e is InvalidDataException or NoAuthException or NoNodeException)
-        {
-            return job with { WhyUnreadable = e.Message };
-        }
-    }
-
-    private static void Show(Invocation invocation, JobStatus[] jobs)
+    /// <summary>Prints jobs as a table or as JSON.</summary>
+    public static void Show(Invocation invocation, JobStatus[] jobs)
     {
         var lines = invocation.Format == OutputFormat.Json
-            ? jobs.Select(job => JsonAnswer.Write(job.ToJson()))
-            : TextTable.Write(JobStatus.Heads, jobs.Select(job => job.ToRow()));
+            ? jobs.Select(job => JsonAnswer.Write(ToJson(job)))
+            : TextTable.Write(Heads, jobs.Select(ToRow));
         foreach (var line in lines)
             invocation.Console.Line(line);
-        foreach (var job in jobs)
-        {
-            foreach (var (_, text) in job.Alerts)
-                invocation.Console.Error($"{job.Path}: {text}".ReplaceLineEndings(" "));
-        }
     }
+
+    // A line break in a record must not begin a row of its own.
+    private static string[] ToRow(JobStatus job) =>
+    [
+        job.Path, job.Record?.Schedule.ReplaceLineEndings(" ") ?? None,
+        job.Record?.TimeZone.ReplaceLineEndings(" ") ?? None, job.Copies is { } copies ? $"{copies}" : None,
+        TimeOf(job.LastDue),
+        job.Record is null ? "unreadable" : job.Record.Last is { } last ? JobResult.NameOf(last.Outcome) : None,
+        TimeOf(job.LastSuccess), job.IsPaused ? "paused" : TimeOf(job.Next),
+    ];
+
+    private static JsonObject ToJson(JobStatus job) => new()
+    {
+        ["path"] = job.Path,
+        ["copies"] = job.Copies,
+        ["alerts"] = JsonAnswer.Array(job.Alerts),
+        ["record"] = job.Record is null ? null : JsonSerializer.SerializeToNode(job.Record, JobJson.Default.JobRecord),
+        ["paused"] = job.IsPaused,
+        ["failures"] = job.Failures,
+    };
+
+    private static string TimeOf(DateTimeOffset? time) => time is null ? None : $"{time:u}";
 }

@@ -33,19 +33,20 @@ internal sealed class LockedJob : IDisposable
     /// <remarks>Call <see cref="EndSignals.ProtectJob"/> first, or a signal can leave the job running.</remarks>
     /// <param name="held">The lock, which the caller releases afterwards.</param>
     /// <param name="command">The program and its arguments.</param>
-    /// <param name="shell">Its console gets the warnings.</param>
+    /// <param name="shell">The shell that runs the command.</param>
+    /// <param name="warn">Gets the warnings.</param>
     /// <param name="variables">Environment variables for the program, besides those that describe the lock.</param>
     /// <param name="session">Whether the program shares the caller's terminal and process group.</param>
     /// <param name="stop">Stops the job.</param>
     /// <exception cref="UsageException">The program cannot be started.</exception>
     /// <exception cref="ShellException">Some processes of the job could not be stopped.</exception>
     public static async Task<LockedJobResult> RunAsync(
-        LockHandle held, string[] command, ShellContext shell, IEnumerable<KeyValuePair<string, string>> variables,
-        ProgramSession session, CancellationToken stop)
+        LockHandle held, string[] command, ShellContext shell, Action<string> warn,
+        IEnumerable<KeyValuePair<string, string>> variables, ProgramSession session, CancellationToken stop)
     {
         try
         {
-            var files = ProgramSearch.Find(command[0], [ProgramSearch.OwnFolder, "."], shell.Console.Note);
+            var files = ProgramSearch.Find(command[0], [ProgramSearch.OwnFolder, "."], warn);
             var start = new ProgramStart(files, command, shell.IsInteractive)
             {
                 Session = session,
@@ -58,7 +59,7 @@ internal sealed class LockedJob : IDisposable
             using var job = new LockedJob(held, start);
             if (job._processes is { AdoptsOrphans: false })
             {
-                shell.Console.Note("Warning: this system refuses PR_SET_CHILD_SUBREAPER, so children that outlive "
+                warn("Warning: this system refuses PR_SET_CHILD_SUBREAPER, so children that outlive "
                     + $"{command[0]} cannot be stopped. In a script, start the job with exec.");
             }
 

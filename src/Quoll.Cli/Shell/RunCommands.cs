@@ -141,7 +141,8 @@ internal static class RunCommands
         using var protection = EndSignals.OfProcess.ProtectJob(invocation.Console.Note);
         var (shell, stop) = (invocation.Shell, invocation.Stop);
         await using (held)
-            return await LockedJob.RunAsync(held, command, shell, [], ProgramSession.OfCaller, stop);
+            return await LockedJob.RunAsync(
+                held, command, shell, shell.Console.Note, [], ProgramSession.OfCaller, stop);
     }
 
     private static string Ended(string what, LockHandle lost, string[] command) =>

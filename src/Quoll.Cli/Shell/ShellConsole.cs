@@ -107,6 +107,9 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
 
     public void Flush()
     {
+        // Without a result there is nothing to flush, and a write to a stalled standard error may hold the lock.
+        if (!HasResult)
+            return;
         lock (_gate)
             output.Flush();
     }
@@ -127,6 +130,9 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
     /// <summary>Shows the progress of long work. The next output overwrites it, and null removes it.</summary>
     public void Progress(string? text)
     {
+        // The end of a command must not wait for a write to a stalled standard error, which holds the lock.
+        if (text is null && !_hasProgress)
+            return;
         lock (_gate)
         {
             if (ProgressDisplay == ProgressDisplay.Never)

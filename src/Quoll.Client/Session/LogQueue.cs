@@ -9,9 +9,15 @@ namespace Quoll.Client.Session;
 internal sealed class LogQueue(ILogger log, Action<IThreadPoolWorkItem> schedule) : ILogger, IThreadPoolWorkItem
 {
     private const int Max = 1000;
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
     private readonly Queue<Action> _lines = new();
     private bool _isWriting;
     private int _lost;
+
+    public LogQueue(ILogger log)
+        : this(log, item => ThreadPool.UnsafeQueueUserWorkItem(item, preferLocal: false))
+    {
+    }
 
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => null;
@@ -42,6 +48,14 @@ internal sealed class LogQueue(ILogger log, Action<IThreadPoolWorkItem> schedule
         }
 
         schedule(this);
+    }
+
+    /// <summary>Waits until the queued lines are written, unless the log hangs.</summary>
+    public Task FlushAsync()
+    {
+        var written = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Add(written.SetResult);
+        return Task.WhenAny(written.Task, Task.Delay(FlushTimeout));
     }
 
     void IThreadPoolWorkItem.Execute()

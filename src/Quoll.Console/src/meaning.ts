@@ -1,4 +1,5 @@
 import type { Acl } from './answers';
+import { recordOf, runsOf } from './jobs';
 
 // What a znode is, where programs keep a known layout.
 
@@ -18,7 +19,7 @@ const PLACES: Record<string, Meaning> = {
 
 type Json = Record<string, unknown>;
 
-function read(text: string | null): Json {
+export function readJson(text: string | null): Json {
   try {
     const value: unknown = JSON.parse(text ?? '');
     return typeof value === 'object' && value !== null ? (value as Json) : {};
@@ -53,6 +54,15 @@ const LAYOUTS: [RegExp, (parts: string[], data: Json, text: string | null) => Me
         ? null
         : { what: `Kafka partition ${topic}-${id}, led by broker ${leader}`, more: `In sync: ${list(isr).join(', ') || 'none'}.` },
   ],
+  [
+    /^(.+)\/record$/,
+    ([job], data) => {
+      const record = recordOf(data);
+      return (
+        record && { what: `The record of the ${record.isPaused ? 'paused' : 'scheduled'} job ${job}`, more: runsOf(record, Date.now()) }
+      );
+    },
+  ],
   [/^\/controller$/, (_, { brokerid }) => (brokerid === undefined ? null : { what: `Kafka’s controller is broker ${brokerid}`, more: '' })],
   [/^\/hbase\/rs\/([^/,]+),(\d+),/, ([host, port]) => ({ what: `HBase region server, at ${host}:${port}`, more: '' })],
   [
@@ -63,7 +73,7 @@ const LAYOUTS: [RegExp, (parts: string[], data: Json, text: string | null) => Me
 
 export function meaningOf(path: string, text: string | null): Meaning | null {
   if (Object.hasOwn(PLACES, path)) return PLACES[path]!;
-  const data = read(text);
+  const data = readJson(text);
   if (data.serviceType && data.name)
     return {
       what: `Service ${data.name}, at ${data.address}:${data.port ?? data.sslPort ?? '?'}`,

@@ -1,4 +1,6 @@
 // The states that a real server is not in when one looks: check.mjs runs this with the sample ensemble.
+import { checkJobs } from './jobs.mjs';
+
 const words = (page, selector = 'main') => page.textContent(selector);
 const settle = page => page.waitForTimeout(350);
 
@@ -45,6 +47,8 @@ export async function checkStates({ mock, open, visit, check, screens }) {
       check('it does not ask for a restart', !(await words(page, 'dialog')).includes('restart'));
     });
   }
+
+  await checkJobs({ open, visit, check });
 
   enter('many');
   page = await open('#/sessions');

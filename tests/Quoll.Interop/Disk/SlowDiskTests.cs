@@ -26,7 +26,9 @@ public sealed class SlowDiskTests : IAsyncLifetime
     {
         var faults = await DiskFailureTests.FaultsAsync(_files, Fault);
         string[] own =
-            ["waitForOwnDisk=false", "admin.enableServer=true", $"admin.serverPort={_adminPort}", "admin.console=write"];
+        [
+            "waitForOwnDisk=false", "admin.enableServer=true", $"admin.serverPort={_adminPort}", "admin.console=write",
+        ];
         _ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(3, "syncLimit=600") with
         {
             Leader = 3,

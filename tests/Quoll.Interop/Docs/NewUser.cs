@@ -62,6 +62,15 @@ public sealed class NewUser : IDisposable
         return Path.Combine(directory, "built/program");
     }
 
+    /// <summary>Publishes such a program trimmed, with its <c>appsettings.json</c>, and returns its path.</summary>
+    public async Task<string> TrimmedAsync(string name, string project, string program, string settings)
+    {
+        var directory = await WriteAsync(name, project, program);
+        await File.WriteAllTextAsync(Path.Combine(directory, "appsettings.json"), settings);
+        await PublishTrimmedAsync(directory, Path.Combine(directory, "published"));
+        return Path.Combine(directory, "published/program");
+    }
+
     /// <summary>Builds the service of <c>docs/program/tasks.md</c> with the packages.</summary>
     /// <inheritdoc cref="EachPackageAsync" path="/returns"/>
     public async Task<Func<int, string>> ServiceFromPackagesAsync()

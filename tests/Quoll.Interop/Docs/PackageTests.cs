@@ -49,6 +49,22 @@ public sealed class PackageTests(RecipeServers servers, NewUser user)
         await CronScene.StopAsync(service);
     }
 
+    [Fact]
+    [Trait("runs", "nightly")]
+    public async Task A_trimmed_project_binds_the_options_of_its_job_and_its_health_check_reports_a_failure()
+    {
+        var program = await user.TrimmedAsync("job", TrimmedJob.Project, TrimmedJob.Program, TrimmedJob.Settings);
+        await using var scene = await CronScene.StartAsync();
+        using var service = ClientProgram.Start(program, $"--ZooKeeper:ConnectionString={scene.Server.Address}");
+
+        var printed = await service.FinishAsync();
+
+        Assert.Equal(
+            "JobOptions { TimeZone = Asia/Tokyo, MaxDelay = 00:05:00, Attempts = 3, RunTimeout = 00:00:01 }",
+            printed[0]);
+        Assert.Matches("^Degraded: .* its timeout of 00:00:01", printed[1]);
+    }
+
     private async Task HoldsALockAsync(string program, ServerKind kind)
     {
         var root = await servers.CreateRootAsync(kind);

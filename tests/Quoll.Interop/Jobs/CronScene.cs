@@ -56,6 +56,9 @@ internal sealed class CronScene(ServerProcess server, ZooKeeperClient client) : 
     public ClientProgram Start(string script, params string[] options) =>
         Shell.Start([.. Yearly, .. options, "--", "sh", "-c", script]);
 
+    public Task UntilRecordAsync() =>
+        Deadline.UntilAsync(Patience, "a record", async () => await client.ExistsAsync(RecordPath) is not null);
+
     /// <summary>Waits until the last run has this outcome, and returns that part of the record.</summary>
     public Task<JsonNode> UntilOutcomeAsync(string outcome) => Deadline.PollAsync(Patience, outcome, async () =>
     {

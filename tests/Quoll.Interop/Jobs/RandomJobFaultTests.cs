@@ -1,4 +1,5 @@
 using Quoll.Client;
+using Quoll.Interop.Clients;
 using Quoll.Interop.Ensembles;
 using Quoll.Interop.Ensembles.RandomFaults;
 using Quoll.Interop.Servers;
@@ -6,8 +7,9 @@ using Quoll.Interop.Servers;
 namespace Quoll.Interop.Jobs;
 
 /// <summary>
-/// Three processes share a job that is due every second, and three others one that is due every minute. Each round
-/// hits the copies that lead and the servers, and repairs them only after the jobs have had to continue.
+/// Three processes share a job that is due every second, three others one that is due every minute, and three more one
+/// that an operator pauses and starts. Each round hits the copies that lead and the servers, and repairs them only
+/// after the jobs have had to continue.
 /// </summary>
 [Trait("server", "Quoll")]
 [Trait("runs", "nightly")]
@@ -50,16 +52,20 @@ public sealed class RandomJobFaultTests
     public async Task No_time_starts_twice_and_each_healthy_time_starts()
     {
         await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Failover(3));
-        using var seconds = StartJob(ensemble, "second");
-        using var minutes = StartJob(ensemble, "minute");
-        SharedJob[] jobs = [seconds, minutes];
+        using var seconds = StartJob(ensemble, "second", "@every_second");
+        using var minutes = StartJob(ensemble, "minute", "@every_minute");
+        using var controlled = StartJob(ensemble, "third-second", "*/3 * * * * *");
+        SharedJob[] jobs = [seconds, minutes, controlled];
         await Task.WhenAll(jobs.Select(job => job.UntilCandidatesAsync(3)));
         await seconds.UntilStartedByAsync((await seconds.UntilCandidatesAsync(3))[0]);
 
         var (begin, random) = (DateTime.UtcNow, new Random(_seed));
         var until = begin.AddSeconds(RandomFaultTests.Number("SECONDS", 120));
         using var stop = new CancellationTokenSource();
-        var witness = WitnessAsync(ensemble.Addresses, stop.Token);
+        var commands = new JobOperator(controlled, new Random(_seed));
+        var witness = Task.WhenAll(
+            WitnessAsync(ensemble.Addresses, stop.Token),
+            commands.RunAsync($"{ensemble.Addresses}/third-second", stop.Token));
         try
         {
             var faults = Shuffled<CopyFault>(random).Zip(Shuffled<ServerFault>(random));
@@ -76,16 +82,49 @@ public sealed class RandomJobFaultTests
         var end = DateTime.UtcNow - Second;
         _disturbances.Add(end, DateTime.MaxValue);
         var summary = $"seed {_seed}: {_rounds.Count} rounds; each second: {Check(seconds, Second, begin, end)}; "
-            + $"each minute: {Check(minutes, Minute, begin, end)}";
+            + $"each minute: {Check(minutes, Minute, begin, end)}; under control: {controlled.Starts.Count} started, "
+            + $"{commands.Pauses} pauses, {commands.Requests} requests taken";
+        controlled.AssertEachTimeOnce();
+        Assert.True(commands is { Pauses: > 0, Requests: > 0 }, summary);
         await File.AppendAllLinesAsync(Path.Combine(RandomFaultTests.Logs, "jobs.txt"), [summary]);
         TestContext.Current.TestOutputHelper!.WriteLine(summary);
     }
 
-    private static SharedJob StartJob(EnsembleRun ensemble, string period)
+    [Fact]
+    public async Task A_run_that_is_shorter_than_the_stop_time_survives_a_rolling_deployment()
+    {
+        await using var scene = await CronScene.WithOwedRunAsync();
+        var copies = new Queue<ClientProgram>([Deploy()]);
+        try
+        {
+            await copies.Peek().ExpectAsync("begun");
+            copies.Enqueue(Deploy());
+            await CronScene.UntilLoggedAsync(copies.Last(), "Connected");
+            var printed = new List<string>();
+            for (var host = 0; host < 2; host++)
+            {
+                using var old = copies.Dequeue();
+                printed.AddRange(await CronScene.StopAsync(old));
+                copies.Enqueue(Deploy());
+            }
+
+            Assert.Equal(["begun", "done"], printed.Where(line => line is "begun" or "done"));
+            Assert.Equal(1, (int?)(await scene.UntilOutcomeAsync("succeeded"))["attempt"]);
+        }
+        finally
+        {
+            copies.ToList().ForEach(copy => copy.Dispose());
+        }
+
+        ClientProgram Deploy() =>
+            scene.Start("echo begun; sleep 20; echo done", "--stop-timeout", "1m", "--attempts", "2");
+    }
+
+    private static SharedJob StartJob(EnsembleRun ensemble, string period, string schedule)
     {
         var folder = Directory.CreateDirectory(Path.Combine(RandomFaultTests.Logs, $"job-each-{period}"));
         Array.ForEach(folder.GetFiles(), file => file.Delete());
-        var job = new SharedJob($"{ensemble.Addresses}/{period}", $"@every_{period}", Session, folder.FullName);
+        var job = new SharedJob($"{ensemble.Addresses}/{period}", schedule, Session, folder.FullName);
         Array.ForEach(["shell-1", SharedJob.DotNet, "shell-2"], job.Start);
         return job;
     }

@@ -3,7 +3,7 @@ using Quoll.Interop.Packages;
 
 namespace Quoll.Interop.Manual;
 
-/// <summary>The README, or a page for starting or operating.</summary>
+/// <summary>The README, the page of scheduled jobs, or a page for starting or operating.</summary>
 internal sealed record ManualPage(string Name, string Text)
 {
     private const string Fenced = @"(?ms)(^ *<!-- ((?<nightly>nightly)|(?<marked>not run: [^\n]+)) -->\n)?"
@@ -13,6 +13,7 @@ internal sealed record ManualPage(string Name, string Text)
     public static IReadOnlyList<ManualPage> All { get; } =
     [
         .. FilesIn("docs/start").Concat(FilesIn("docs/operate")).Append($"{PackagingScript.Source}/README.md")
+            .Append($"{PackagingScript.Source}/docs/program/jobs.md")
             .Select(file => new ManualPage(Path.GetFileNameWithoutExtension(file), File.ReadAllText(file))),
     ];
 
@@ -44,6 +45,6 @@ internal sealed record ManualPage(string Name, string Text)
     internal sealed record Block(string Place, string Language, string Text, string? Scene, string? Output)
     {
         /// <summary>False for output and for the contents of files.</summary>
-        public bool HasCommands => Language is not ("text" or "yaml" or "csharp" or "mermaid");
+        public bool HasCommands => Language is not ("text" or "yaml" or "json" or "csharp" or "mermaid");
     }
 }

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Quoll.Jobs;
@@ -27,7 +28,32 @@ public sealed class JobSnippets
 
         clock.Advance(TimeSpan.FromSeconds(5));
 
-        Assert.Equal([due], mailer.Sent);
+        Assert.Equal(due, await mailer.Sent.WaitAsync(TimeSpan.FromMinutes(1)));
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task An_operator_controls_a_job_whose_options_come_from_settings()
+    {
+        await using var zk = await TestEnsemble.StartAsync();
+        await using var client = zk.CreateClient();
+        var builder = Host.CreateEmptyApplicationBuilder(new() { Args = ["--Report:TimeZone=Asia/Tokyo"] });
+        var services = builder.Services.AddSingleton(client).AddSingleton<Mailer>();
+        var options = builder.Configuration.GetSection("Report").Get<JobOptions>();
+        services.AddScheduledJob<Report>("/jobs/report", "30 2 * * *", options);
+        services.AddHealthChecks().AddScheduledJob("/jobs/report");
+        using var host = builder.Build();
+        var record = await client.ExistsAndWatchAsync("/jobs/report/record");
+        await host.StartAsync();
+        await record.Watch.Changed.WaitAsync(TimeSpan.FromMinutes(1));
+
+        var control = new JobControl(client, "/jobs/report");
+        await control.PauseAsync();
+        await control.ResumeAsync();
+        JobStatus status = await control.RunNowAsync();
+
+        Assert.Equal(status.LastDue, await host.Services.GetRequiredService<Mailer>().Sent);
+        Assert.Equal(new TimeSpan(17, 30, 0), status.Next?.TimeOfDay);
         await host.StopAsync();
     }
 
@@ -39,13 +65,16 @@ public sealed class JobSnippets
 
     public sealed class Mailer
     {
-        public List<DateTimeOffset> Sent { get; } = [];
+        private readonly TaskCompletionSource<DateTimeOffset> _sent = new();
 
-        public Task SendReportAsync(DateTimeOffset due, CancellationToken cancellationToken)
+        public Task<DateTimeOffset> Sent => _sent.Task;
+
+        public async Task SendReportAsync(DateTimeOffset due, CancellationToken cancellationToken)
         {
-            cancellationToken.ThrowIfCancellationRequested();
-            Sent.Add(due);
-            return Task.CompletedTask;
+            var file = Path.GetTempFileName();
+            await File.WriteAllTextAsync(file, $"{due:u}", cancellationToken);
+            File.Delete(file);
+            _sent.SetResult(due);
         }
     }
 }

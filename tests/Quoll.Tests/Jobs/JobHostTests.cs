@@ -1,9 +1,14 @@
 using System.Collections.Concurrent;
+using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Diagnostics.Metrics.Testing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Quoll.Client;
 using Quoll.Jobs;
 using Quoll.Recipes;
@@ -98,6 +103,101 @@ public sealed class JobHostTests
         Assert.Equal(JobOutcome.Interrupted, (await RecordAsync(scene.Admin, "/jobs/b")).Last!.Outcome);
     }
 
+    [Theory]
+    [InlineData(5, "02:30:20")]
+    [InlineData(600, "02:39:50")]
+    public async Task A_run_gets_the_time_that_its_host_allows_for_a_stop(int shutdownSeconds, string end)
+    {
+        await using var scene = await StartAsync();
+        using var host = Build(scene, null, services => services
+            .Configure<HostOptions>(options => options.ShutdownTimeout = TimeSpan.FromSeconds(shutdownSeconds))
+            .AddScheduledJob<Endless>("/jobs/a", Daily));
+        await StartHostAsync(scene, host, "/jobs/a");
+        scene.AdvanceTo("02:30:05");
+
+        host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+        scene.AdvanceTo("02:40:00");
+
+        var last = (await RecordAsync(scene.Admin, "/jobs/a")).Last!;
+        Assert.Equal((JobOutcome.Interrupted, At(end)), (last.Outcome, last.Ended));
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task An_owed_run_waits_until_the_application_has_started()
+    {
+        await using var scene = await StartAsync();
+        await scene.StoreAsync(At("02:29"));
+        var (story, log) = (new Story(), new StalledLog());
+        using var host = Build(scene, story, services => services
+            .AddLogging(logging => logging.AddProvider(log))
+            .AddScheduledJob<UntilStop>(JobScene.Path, Daily)
+            .AddHostedService(_ => new Migration(log.Called.Task, () => scene.Control.GetStatusAsync())));
+        var migration = host.Services.GetServices<IHostedService>().OfType<Migration>().Single();
+
+        await host.StartAsync().WaitAsync(Patience);
+
+        Assert.True(migration.Seen is { Copies: 0, LastDue: null });
+        Assert.Contains("waits until the application has started", await log.Called.Task, StringComparison.Ordinal);
+
+        // The log still hangs in that line.
+        await story.Began.Task.WaitAsync(Patience);
+        await host.StopAsync().WaitAsync(Patience);
+        log.Dispose();
+    }
+
+    [Fact]
+    public async Task The_health_check_and_the_histogram_show_a_failing_job()
+    {
+        await using var scene = await StartAsync();
+        using var durations = new MetricCollector<double>(null, Telemetry.Name, "zookeeper.job.run.duration");
+        using var host = Build(scene, null, services => services
+            .AddScheduledJob<Endless>("/jobs/measured", Daily, new() { RunTimeout = TimeSpan.FromSeconds(7) })
+            .AddHealthChecks().AddScheduledJob("/jobs/measured").AddScheduledJob("/jobs/absent"));
+        await StartHostAsync(scene, host, "/jobs/measured");
+        var checks = host.Services.GetRequiredService<HealthCheckService>();
+        Assert.Equal(HealthStatus.Healthy, (await checks.CheckHealthAsync()).Entries["/jobs/measured"].Status);
+
+        scene.AdvanceTo("02:30:30");
+
+        var report = await checks.CheckHealthAsync();
+        Assert.All(report.Entries.Values, entry => Assert.Equal(HealthStatus.Degraded, entry.Status));
+        Assert.Matches("failed: .* its timeout", report.Entries["/jobs/measured"].Description);
+        var run = durations.GetMeasurementSnapshot().Single(each => each.Tags["zookeeper.path"] is "/jobs/measured");
+        Assert.Equal((7, "failed"), (run.Value, (string?)run.Tags["zookeeper.job.outcome"]));
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Without_a_server_the_health_check_is_degraded()
+    {
+        await using var scene = await StartAsync();
+        using var host = Build(scene, null, services => services.AddHealthChecks().AddScheduledJob("/jobs/a"));
+        await scene.Zk.Servers[0].StopAsync();
+
+        var checking = host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
+        while (!checking.IsCompleted)
+            await Task.Run(() => scene.Clock.Advance(TimeSpan.FromMilliseconds(100)));
+
+        Assert.Equal(HealthStatus.Degraded, (await checking).Status);
+        Assert.Matches("no server has answered", (await checking).Entries["/jobs/a"].Description);
+        await scene.Zk.Servers[0].StartAsync();
+    }
+
+    [Fact]
+    public void Options_bind_from_settings_and_show_only_their_own_names()
+    {
+        var settings = new ConfigurationBuilder()
+            .AddCommandLine(["TimeZone=Asia/Tokyo", "MaxDelay=00:05:00", "Attempts=3", "RunTimeout=01:00:00"]).Build();
+
+        var options = settings.Get<JobOptions>();
+
+        Assert.Equal(
+            "JobOptions { TimeZone = Asia/Tokyo, MaxDelay = 00:05:00, Attempts = 3, RunTimeout = 01:00:00 }",
+            $"{options}");
+        Assert.DoesNotContain("Bound", JsonSerializer.Serialize(options), StringComparison.Ordinal);
+    }
+
     [Fact]
     [Trait(Tier.Trait, Tier.Extended)]
     public async Task An_embedded_server_stores_the_outcome_of_a_run_that_ends_during_the_stop()
@@ -178,6 +278,46 @@ public sealed class JobHostTests
         }
 
         public void Dispose() => story.Runs.Enqueue(_runs);
+    }
+
+    /// <summary>A later service, whose start looks at the job once the job's own service has begun.</summary>
+    private sealed class Migration(Task jobHasBegun, Func<Task<JobStatus>> look) : IHostedService
+    {
+        public JobStatus? Seen { get; private set; }
+
+        public async Task StartAsync(CancellationToken cancellationToken)
+        {
+            await jobHasBegun;
+            Seen = await look();
+        }
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+
+    /// <summary>Blocks in the first line of a job until it is disposed of.</summary>
+    private sealed class StalledLog : ILoggerProvider, ILogger
+    {
+        private readonly TaskCompletionSource _released = new();
+
+        public TaskCompletionSource<string> Called { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public ILogger CreateLogger(string categoryName) =>
+            categoryName == JobLogMessages.Category ? this : NullLogger.Instance;
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception,
+            Func<TState, Exception?, string> formatter)
+        {
+            Called.TrySetResult(formatter(state, exception));
+            _released.Task.Wait();
+        }
+
+        public void Dispose() => _released.TrySetResult();
     }
 
     private sealed class Endless : IScheduledJob

@@ -27,6 +27,8 @@ internal sealed class JobScene : IAsyncDisposable
 
     public ZooKeeperClient Admin { get; }
 
+    public JobControl Control => new(Admin, Path);
+
     /// <summary>Each start of a run, such as <c>a: 02:30 #1 at 02:30:00</c>.</summary>
     public IReadOnlyList<string> Starts => _starts;
 

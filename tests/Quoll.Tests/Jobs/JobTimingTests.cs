@@ -134,11 +134,12 @@ public sealed class JobTimingTests
     }
 
     [Theory]
-    [InlineData(301, "b")]
-    [InlineData(-301, "b")]
-    [InlineData(300, "a")]
-    [InlineData(-300, "a")]
-    public async Task The_servers_clock_decides_and_a_copy_with_a_wrong_one_resigns(int seconds, string leader)
+    [InlineData(301, "b", "02:30:00")]
+    [InlineData(-301, "b", "02:30:00")]
+    [InlineData(300, "a", "02:30:00")]
+    [InlineData(-300, "a", "02:35:00")]
+    public async Task A_run_waits_for_both_clocks_and_a_copy_with_a_wrong_one_resigns(
+        int seconds, string leader, string start)
     {
         await using var scene = await StartAsync();
         var clock = new ShiftedClock(scene.Clock, TimeSpan.FromSeconds(seconds));
@@ -148,8 +149,21 @@ public sealed class JobTimingTests
 
         scene.AdvanceTo("02:36:00");
 
-        Assert.Equal([$"{leader}: 02:30 #1 at 02:30:00"], scene.Starts);
+        Assert.Equal([$"{leader}: 02:30 #1 at {start}"], scene.Starts);
         Assert.Equal(leader == "b", copy.Logged($"{ownTime}, but the server's shows 2027-02-05 02:29:50Z").Any());
+    }
+
+    [Fact]
+    public async Task A_host_whose_clock_is_slow_runs_each_time_late_and_misses_none()
+    {
+        await using var scene = await StartAsync();
+        var clock = new ShiftedClock(scene.Clock, TimeSpan.FromMinutes(-2));
+        var strict = new JobOptions { MaxDelay = TimeSpan.FromSeconds(1) };
+        scene.Start("a", EachMinute, options: strict, configure: options => options with { TimeProvider = clock });
+
+        scene.AdvanceTo("02:34:01");
+
+        Assert.Equal(["a: 02:30 #1 at 02:32:00", "a: 02:31 #1 at 02:33:00", "a: 02:32 #1 at 02:34:00"], scene.Starts);
     }
 
     [Fact]

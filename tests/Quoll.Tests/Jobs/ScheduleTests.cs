@@ -24,13 +24,21 @@ public sealed class ScheduleTests
     [InlineData("@monthly", "2025-02-01 00:00")]
     [InlineData("@yearly", "2026-01-01 00:00")]
     [InlineData("@every_second", "2025-01-01 00:00:01")]
-    public void Five_fields_and_macros_are_accepted(string schedule, string first) =>
+    [InlineData("15 30 2 * * *", "2025-01-01 02:30:15")]
+    [InlineData("0/20 * * * * ?", "2025-01-01 00:00:20")]
+    [InlineData("0 0 10 ? * SAT#1", "2025-01-04 10:00")]
+    [InlineData("0 0 10 ? * FRIL", "2025-01-31 10:00")]
+    [InlineData("0 0 0 ? * 0-1", "2025-01-05 00:00")]
+    [InlineData("0 0 10 * * 1-2", "2025-01-06 10:00")]
+    public void Five_fields_six_fields_and_macros_are_accepted(string schedule, string first) =>
         Assert.Equal(Utc(first), ScheduleParser.Parse(schedule, "UTC").NextAfter(Year));
 
     [Theory]
     [InlineData("", "but has 0")]
     [InlineData("30 2 * *", "but has 4")]
-    [InlineData("0 30 2 * * *", "no field for seconds")]
+    [InlineData("0 30 2 * * ? 2030", "no field for years")]
+    [InlineData("? 30 2 * * *", "only for the day")]
+    [InlineData("0 0 0 1 * MON", "both")]
     [InlineData("0 0 * * Monday", "three letters")]
     [InlineData("0 0 1 JAN-March *", "three letters")]
     [InlineData("*/60 * * * *", "below 60")]
@@ -53,10 +61,56 @@ public sealed class ScheduleTests
     }
 
     [Theory]
+    [InlineData("0 0 10 ? * 2-6", "0 0 10 ? * MON-FRI", "0 0 10 ? * TUE-SAT")]
+    [InlineData("0 15 10 ? * 6L", "0 15 10 ? * FRIL", "0 15 10 ? * SATL")]
+    [InlineData("0 15 10 ? * 06#3", "0 15 10 ? * FRI#3", "0 15 10 ? * SAT#3")]
+    [InlineData("0 0 0 ? * 1,7", "0 0 0 ? * SUN,SAT", "0 0 0 ? * MON,SUN")]
+    [InlineData("0 0 12 ? * 2-6 *", "0 0 12 ? * MON-FRI")]
+    [InlineData("0 0 12 * * ? *", "0 0 12 * * ?")]
+    [InlineData("0 18 ? * 2-6 *", "0 18 ? * MON-FRI")]
+    [InlineData("0 10 * * ? *", "0 10 * * ?")]
+    [InlineData("0 10 * * ? 2030")]
+    [InlineData("0 */24 * * *", "0 0 * * *")]
+    [InlineData("*/60 9 * * MON", "0 9 * * MON")]
+    [InlineData("*/60 */60 */24 * * *", "0 0 0 * * *")]
+    [InlineData("*/90 * * * *")]
+    [InlineData("0 */48 * * *")]
+    [InlineData("@every 15m", "*/15 * * * *")]
+    [InlineData("@every 7m")]
+    [InlineData("@every 1h")]
+    public void A_refusal_advises_only_the_same_schedule(string schedule, params string[] same)
+    {
+        var refusal = Assert.Throws<ArgumentException>(() => ScheduleParser.Parse(schedule, "UTC"));
+
+        var advised = refusal.Message.Replace("'s", "", StringComparison.Ordinal).Split('\'')
+            .Where((_, place) => place % 2 == 1).Skip(1).ToList();
+        Assert.Equal(same, advised);
+        Assert.All(advised, each => Assert.Null(ScheduleParser.Parse(each, "UTC").Warning));
+    }
+
+    [Theory]
+    [InlineData("0 10 ? * 2-6", "It runs on TUE-SAT.")]
+    [InlineData("0 10 * * 2-6", null)]
+    [InlineData("0 10 ? * MON#2", null)]
+    [InlineData("0 10 ? * */2", null)]
+    public void A_warning_names_the_days_of_a_schedule_that_may_be_Quartzs(string schedule, string? days) =>
+        Assert.Equal(days, ScheduleParser.Parse(schedule, "UTC").Warning?.Split(" Quartz")[0]);
+
+    [Theory]
+    [InlineData("UTC+8", "Etc/GMT-8")]
+    [InlineData("GMT-05:00", "Etc/GMT+5")]
+    [InlineData("+01:00", "Etc/GMT-1")]
+    public void An_offset_is_refused_with_the_name_of_its_zone(string offset, string zone)
+    {
+        var refusal = Assert.Throws<ArgumentException>(() => ScheduleParser.Parse("@daily", offset));
+
+        Assert.Contains($" {zone},", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("")]
     [InlineData("Europe")]
     [InlineData("Europe/Atlantis")]
-    [InlineData("+01:00")]
     [InlineData("zone.tab")]
     public void An_unknown_zone_is_named_with_advice(string zone)
     {
@@ -73,6 +127,8 @@ public sealed class ScheduleTests
     [InlineData("Europe/Berlin", "30 2 * * *", "2025-10-26 00:00", "00:30", "01:30", "01:30")]
     [InlineData("Europe/Berlin", "30 2-3 * * *", "2025-10-26 00:00", "00:30", "01:30", "02:30")]
     [InlineData("Europe/Berlin", "*/30 2 * * *", "2025-10-25 23:00", "00:00", "00:30", "01:00", "01:30", "01:00")]
+    [InlineData("Europe/Berlin", "0 30 2 * * *", "2025-10-26 00:00", "00:30", "01:30", "01:30")]
+    [InlineData("Europe/Berlin", "0 30 2-3 * * *", "2025-10-26 00:00", "00:30", "01:30", "02:30")]
     [InlineData("Europe/Berlin", "@hourly", "2025-10-25 23:00", "00:00", "01:00", "02:00")]
     [InlineData("Europe/Dublin", "30 1 * * *", "2025-03-30 00:00", "01:00", "00:30")]
     [InlineData("Europe/Dublin", "30 1 * * *", "2025-10-26 00:00", "00:30", "01:30", "01:30")]

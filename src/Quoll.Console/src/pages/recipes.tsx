@@ -1,6 +1,8 @@
 import { useState } from 'preact/hooks';
 import type { RecipeMember, Recipe, Recipes, Server } from '../answers';
 import { serverNow } from '../api';
+import { alertsOf } from '../jobs';
+import { JobDetail, JobList, useJobs } from '../jobView';
 import { Lanes, useHistory } from '../lanes';
 import { Facts, Meter, Trouble, ZnodeLink } from '../parts';
 import {
@@ -19,7 +21,7 @@ import {
   summaryOf,
   verdictOf,
 } from '../recipes';
-import { addressOf, parentOf } from '../route';
+import { addressOf, below, parentOf } from '../route';
 import { useAnswer } from '../useAnswer';
 import { useChanges } from '../useChanges';
 import { count, exact, host, shortNames, time } from '../words';
@@ -44,7 +46,12 @@ export function RecipesPage({ path, servers, isReadOnly }: { path: string; serve
     { data } = answer;
   useChanges('/', answer.refresh);
   const all = data?.recipes ?? [],
-    chosen = path ? all.find(recipe => recipe.path === path) : mostUrgent(all);
+    jobs = useJobs(all, path);
+  // The election of a failing job looks healthy, so the job stands for it.
+  const listed = all.filter(recipe => !jobs.all.some(job => below(job.path, 'leader') === recipe.path));
+  const chosen = path ? all.find(recipe => recipe.path === path) : mostUrgent(listed);
+  const isUrgent = !path && !chosen?.blocker;
+  const job = jobs.all.find(one => one.path === path || (isUrgent && (!chosen || alertsOf(one, serverNow()).length)));
   const caveats = data ? caveatsOf(data) : [];
   if (!data && answer.error)
     return (
@@ -53,11 +60,12 @@ export function RecipesPage({ path, servers, isReadOnly }: { path: string; serve
         <Trouble answer={answer} what="the recipes" />
       </div>
     );
-  if (data && !all.length && !path)
+  if (data && !all.length && !jobs.all.length && !path)
     return (
       <div class="page">
         <h1>Locks, elections and groups</h1>
         {caveats.length ? <p class="warn">{caveats.join(' ')}</p> : <Nothing />}
+        <JobList jobs={jobs} chosen={undefined} />
       </div>
     );
   return (
@@ -67,10 +75,14 @@ export function RecipesPage({ path, servers, isReadOnly }: { path: string; serve
         <p>{data?.recipes.length ? summaryOf(all, caveats.length > 0) : 'The recipes that clients currently use.'}</p>
         <Trouble answer={answer} what="the recipes" />
         {caveats.length > 0 && <p class="warn">{caveats.join(' ')}</p>}
-        <List recipes={all} chosen={chosen?.path} />
+        {jobs.all.length > 0 && <JobList jobs={jobs} chosen={job?.path} />}
+        <List recipes={listed} chosen={job ? undefined : chosen?.path} />
+        {data && !jobs.all.length && <JobList jobs={jobs} chosen={undefined} />}
       </section>
-      <section class="one page" aria-label={chosen?.path ?? 'Recipe'}>
-        {chosen ? (
+      <section class="one page" aria-label={(job ?? chosen)?.path ?? 'Recipe'}>
+        {job ? (
+          <JobDetail job={job} />
+        ) : chosen ? (
           <Detail
             key={chosen.path}
             recipe={chosen}

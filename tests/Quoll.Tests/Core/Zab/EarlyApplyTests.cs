@@ -5,7 +5,7 @@ using Quoll.Tests.Storage;
 
 namespace Quoll.Tests.Core.Zab;
 
-/// <summary>With <c>waitForOwnDisk=false</c>, a member applies committed transactions before its log has them.</summary>
+/// <summary>With <c>waitForOwnDisk=false</c>, a member applies what is committed before its log has it.</summary>
 public sealed class EarlyApplyTests
 {
     private const long Follower = 1;

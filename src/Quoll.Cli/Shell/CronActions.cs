@@ -1,0 +1,52 @@
+using System.CommandLine;
+using Quoll.Jobs;
+
+namespace Quoll.Cli.Shell;
+
+/// <summary>The flags of <c>cron</c> that act on one job. Each prints its status once it has taken effect.</summary>
+internal sealed class CronActions
+{
+    private readonly Option<bool> _pause = new("--pause")
+    {
+        Description = "Start no further run of this job, and skip its times. A run in progress continues.",
+    };
+
+    private readonly Option<bool> _resume = new("--resume") { Description = "End the pause of this job." };
+
+    private readonly Option<bool> _runNow = new("--run-now")
+    {
+        Description = "Start a run of this job on its leader. Does not wait for the run's end.",
+    };
+
+    public Option<bool>[] Flags => [_pause, _resume, _runNow];
+
+    public async Task RunAsync(Invocation invocation, Option<bool> action, string path)
+    {
+        var (control, stop) = (new JobControl(await invocation.ConnectAsync(), path), invocation.Stop);
+        JobStatus status;
+        try
+        {
+            status = await (action == _pause ? control.PauseAsync(stop)
+                : action == _resume ? control.ResumeAsync(stop)
+                : control.RunNowAsync(stop));
+        }
+        catch (Exception e) when (e is InvalidOperationException or TimeoutException)
+        {
+            throw new ShellException(e.Message);
+        }
+
+        CronStatus.Show(invocation, [status]);
+        if (action == _pause && status is { IsRunning: true, Record.Last: { } run })
+        {
+            invocation.Console.Note($"The run for {run.Due:u} continues ({run.By}).");
+            if (run.FailuresBefore is null)
+            {
+                invocation.Console.Note("Warning: its copy runs version 0.2.1724, which cannot store an outcome during "
+                    + "a pause. The run will count as interrupted, and spare attempts will repeat it later.");
+            }
+        }
+
+        if (action == _resume && status.Next <= DateTimeOffset.UtcNow)
+            invocation.Console.Note("A run is owed. It starts now, unless it is later than the job's maximum delay.");
+    }
+}

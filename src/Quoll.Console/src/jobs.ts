@@ -1,0 +1,89 @@
+import { clock, plural, time } from './words';
+
+// What the record of a scheduled job says. The alerts are those of quoll cron.
+
+export interface JobRun {
+  due: number;
+  attempt: number;
+  by: string;
+  outcome: string;
+  detail: string;
+  started: number | null;
+}
+
+export interface JobRecord {
+  schedule: string;
+  timeZone: string;
+  isPaused: boolean;
+  next: number;
+  lastSuccess: number | null;
+  last: JobRun | null;
+  /** The runs since the last success that have failed, were interrupted or were missed. */
+  failures: number;
+}
+
+export interface Job {
+  path: string;
+  /** The instances in its election; null if they cannot be counted. */
+  copies: number | null;
+  /** Null if it cannot be read. */
+  record: JobRecord | null;
+}
+
+/** A word for the list, and a sentence for the job's page. */
+export interface JobAlert {
+  word: string;
+  text: string;
+}
+
+const FORMATS = ['quoll-job/1', 'quoll-job/1-paused'],
+  MAX_OVERDUE = 10 * 60_000;
+
+type Json = Record<string, unknown>;
+
+const timeOf = (value: unknown) => (typeof value === 'string' && Date.parse(value)) || null;
+
+export const isOfJob = ({ format }: Json) => typeof format === 'string' && format.startsWith('quoll-job/');
+
+/** Null if the data is no record of a known format. */
+export function recordOf(data: Json): JobRecord | null {
+  const next = timeOf(data.next),
+    run = (data.last ?? {}) as Json,
+    due = timeOf(run.due);
+  if (!FORMATS.includes(String(data.format)) || next === null) return null;
+  const outcome = String(run.outcome),
+    hasSucceeded = due === null || outcome === 'succeeded';
+  const [by, detail] = [String(run.by ?? 'unknown'), String(run.detail ?? '')];
+  return {
+    schedule: String(data.schedule),
+    timeZone: String(data.timeZone),
+    isPaused: data.format === FORMATS[1],
+    next,
+    lastSuccess: timeOf(data.lastSuccess),
+    last:
+      due === null ? null : { due, attempt: Number(run.attempt), by, outcome, detail, started: timeOf(run.started) },
+    failures: hasSucceeded ? 0 : (Number(run.failuresBefore) || 0) + (outcome === 'running' ? 0 : 1),
+  };
+}
+
+/** Why the job needs attention, the most urgent first. */
+export function alertsOf({ copies, record }: Job, now: number): JobAlert[] {
+  if (!record) return [{ word: 'unreadable', text: 'Its record is damaged, has a newer format, or may not be read.' }];
+  const { isPaused, failures, last, next } = record,
+    alerts: JobAlert[] = [];
+  if (isPaused) alerts.push({ word: 'paused', text: 'It is paused, and skips its times.' });
+  if (failures > 0) {
+    const word = last?.outcome === 'running' ? 'failing' : String(last?.outcome);
+    alerts.push({ word, text: `${plural(failures, 'run')} in a row did not succeed.` });
+  }
+  if (copies === 0) alerts.push({ word: 'no instance', text: 'No instance is ready to run it.' });
+  if (!isPaused && now - next > MAX_OVERDUE)
+    alerts.push({ word: 'overdue', text: `Its next run is ${time(now - next)} late.` });
+  return alerts;
+}
+
+/** The last and the next run, in one line. */
+export function runsOf({ last, next, isPaused }: JobRecord, now: number): string {
+  const past = last ? `Last run ${clock(last.due, now)}, ${last.outcome}.` : 'No run yet.';
+  return isPaused ? past : `${past} Next ${clock(next, now)}.`;
+}

@@ -1,0 +1,33 @@
+// Scheduled jobs on the page of locks: states.mjs runs this with the sample ensemble.
+import { setJobs } from './znodes.mjs';
+
+const MARKUP = '<b>Exit</b> <img src=x onerror="document.title=1">';
+const due = new Date(Date.now() - 12 * 3_600_000),
+  runOf = (outcome, more) => ({ last: { due, started: due, attempt: 1, by: 'web1:412', outcome, ...more } });
+
+export async function checkJobs({ open, visit, check }) {
+  setJobs([
+    ['archive', 2, { ...runOf('succeeded'), lastSuccess: due }],
+    ['billing', 2, runOf('failed', { detail: MARKUP, failuresBefore: 2 })],
+    ['cleanup', 0, runOf('succeeded')],
+    ['mail out', 3, { ...runOf('succeeded'), format: 'quoll-job/1-paused' }],
+  ]);
+  await visit('jobs', '#/recipes');
+  let page = await open('#/recipes');
+  await page.waitForSelector('.item.troubled');
+  const troubled = await page.locator('.item.troubled > span').allTextContents();
+  check('troubled jobs stand out', troubled.join() === 'failed,no instance,paused', troubled.join());
+  const shown = await page.textContent('.one');
+  check('the first troubled job is open', shown.includes('3 runs in a row did not succeed'), shown);
+  check('markup in a detail is text', shown.includes(MARKUP) && !(await page.locator('.one img, .one b').count()));
+
+  page = await open('#/recipes/jobs/mail%20out');
+  const command = await page.textContent('.command:has-text("--server")');
+  check('a paused job shows how to resume it', command.startsWith("quoll cron '/jobs/mail out' --resume "), command);
+
+  setJobs(Array.from({ length: 60 }, (_, number) => [`job-${number}`, 1, {}]));
+  page = await open('#/recipes');
+  await page.waitForSelector('.item:has-text("/jobs/job-")');
+  check('a cut list of jobs says so', (await page.textContent('.list')).includes('To list all jobs'));
+  setJobs([]);
+}

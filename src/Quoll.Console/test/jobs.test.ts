@@ -1,0 +1,35 @@
+import { expect, test } from 'vitest';
+import { alertsOf, recordOf } from '../src/jobs';
+import { meaningOf } from '../src/meaning';
+
+const NOW = Date.parse('2027-02-05T12:00:00Z');
+const stored = (last: object | undefined, more: object = {}) => ({
+  format: 'quoll-job/1',
+  schedule: '30 2 * * *',
+  timeZone: 'UTC',
+  next: '2027-02-06T02:30:00Z',
+  last: last && { due: '2027-02-05T02:30:00Z', attempt: 1, ...last },
+  ...more,
+});
+
+test.each([
+  [stored(undefined), 1, []],
+  [stored({ outcome: 'succeeded', failuresBefore: 3 }), 2, []],
+  [stored({ outcome: 'running', failuresBefore: 0 }), 1, []],
+  [stored({ outcome: 'running', failuresBefore: 2 }), 1, ['failing']],
+  [stored({ outcome: 'failed' }), 1, ['failed']],
+  [stored({ outcome: 'succeeded' }), 0, ['no instance']],
+  [stored({ outcome: 'running' }, { next: '2027-02-05T11:49:00Z' }), 1, ['overdue']],
+  [stored(undefined, { format: 'quoll-job/1-paused', next: '2027-02-05T02:30:00Z' }), 1, ['paused']],
+  [stored(undefined, { format: 'quoll-job/2' }), 1, ['unreadable']],
+  [stored(undefined, { next: 7 }), 1, ['unreadable']],
+])('a job has the alerts of the shell: %j', (data, copies, words) => {
+  const alerts = alertsOf({ path: '/jobs/a', copies, record: recordOf(data) }, NOW);
+  expect(alerts.map(alert => alert.word)).toEqual(words);
+});
+
+test('the page of znodes explains a record', () => {
+  const text = JSON.stringify(stored({ outcome: 'failed' }, { format: 'quoll-job/1-paused' }));
+  expect(meaningOf('/jobs/a/record', text)?.what).toBe('The record of the paused job /jobs/a');
+  expect(meaningOf('/jobs/a/record', '{}')).toBeNull();
+});

@@ -1,0 +1,190 @@
+using Quoll.Client;
+using Quoll.Protocol;
+using Quoll.Recipes.Queueing;
+using Quoll.Recipes.Watching;
+
+namespace Quoll.Jobs;
+
+/// <summary>Shows, pauses, resumes and starts a scheduled job, from any process.</summary>
+public sealed class JobControl
+{
+    /// <summary>The only copy of a job stays out of the election for ten seconds after a failure.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
+
+    private static readonly CreateOptions OfRequest =
+        new() { Mode = CreateMode.Ephemeral, Acl = [new AclEntry(Permissions.Read, "world", "anyone")] };
+
+    private readonly ZooKeeperClient _client;
+    private readonly string _path;
+
+    /// <param name="client">The client.</param>
+    /// <param name="path">The job's znode.</param>
+    /// <exception cref="ArgumentException">The path is invalid.</exception>
+    public JobControl(ZooKeeperClient client, string path)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        ZnodePaths.ValidateBelowRoot(path);
+        (_client, _path) = (client, path);
+    }
+
+    private string RecordPath => $"{_path}/{JobPlan.RecordName}";
+
+    private string RequestPath => $"{_path}/{JobPlan.RequestName}";
+
+    /// <summary>Reads the current status. A job without a record has the alert <c>unreadable</c>.</summary>
+    public async Task<JobStatus> GetStatusAsync(CancellationToken cancellationToken = default)
+    {
+        await _client.SyncAsync(_path, cancellationToken).ConfigureAwait(false);
+        return await ReadStatusAsync(_client, _path, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Keeps further runs from starting until <see cref="ResumeAsync"/>. A run in progress continues. The scheduled
+    /// times of the pause are skipped. This needs no running instance, and may be repeated.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The job has no readable record.</exception>
+    public Task<JobStatus> PauseAsync(CancellationToken cancellationToken = default) =>
+        SetFormatAsync(JobRecord.PausedFormat, cancellationToken);
+
+    /// <summary>Ends a pause. This needs no running instance, and may be repeated.</summary>
+    /// <exception cref="InvalidOperationException">The job has no readable record.</exception>
+    public Task<JobStatus> ResumeAsync(CancellationToken cancellationToken = default) =>
+        SetFormatAsync(JobRecord.KnownFormat, cancellationToken);
+
+    /// <summary>Starts a run on the job's leader. Returns when the run is stored as started, not at its end.</summary>
+    /// <exception cref="InvalidOperationException">The job is paused, has a run in progress or another request, or has
+    /// no readable record. Nothing was started.</exception>
+    /// <exception cref="TimeoutException">No instance took the request within 15 seconds. Nothing was started.
+    /// </exception>
+    /// <exception cref="ZooKeeperException">A request failed. If its outcome is unknown, a run may start.</exception>
+    public async Task<JobStatus> RunNowAsync(CancellationToken cancellationToken = default)
+    {
+        var own = _client.InSession(await _client.GetSessionAsync(cancellationToken).ConfigureAwait(false));
+        var before = await RequestAsync(own, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            if (!await WithdrawIfIgnoredAsync(own, cancellationToken).ConfigureAwait(false))
+            {
+                // A request that is gone may also have been lost on its way, or deleted by somebody else.
+                var status = await GetStatusAsync(cancellationToken).ConfigureAwait(false);
+                var run = status.Record?.Last;
+                if (run?.Attempt > 0 && (run.Due, run.Attempt) != (before?.Due, before?.Attempt))
+                    return status;
+            }
+        }
+        catch (Exception e) when (e is ZooKeeperException or OperationCanceledException)
+        {
+            var removal = Background.ReleaseAsync(() => Retry.DeleteAsync(own, RequestPath));
+            await Background.UntilDoneAsync(_client, removal).ConfigureAwait(false);
+            if (e is not ZooKeeperException failure)
+                throw;
+            throw new ZooKeeperException(
+                failure.Error, RequestOutcome.Unknown, _path,
+                $"It is unknown whether a run of {_path} has started. Check the job's status. {e.Message}");
+        }
+
+        throw new TimeoutException(
+            $"No copy of {_path} has taken the request, so nothing was started. The job may have no copy that can "
+            + "lead, or its leader runs version 0.2.1724, which takes no requests.");
+    }
+
+    /// <summary>Reads a job's status, without a sync.</summary>
+    internal static async Task<JobStatus> ReadStatusAsync(ZooKeeperClient client, string path, CancellationToken stop)
+    {
+        var (now, job) = (client.Options.TimeProvider.GetUtcNow(), path.TrimEnd('/'));
+        int? copies = null;
+        try
+        {
+            var election = await client.TryGetChildrenAsync($"{job}/{JobPlan.LeaderName}", stop).ConfigureAwait(false);
+            copies = election?.Names.Length ?? 0;
+            var record = await client.GetAsync($"{job}/{JobPlan.RecordName}", stop).ConfigureAwait(false);
+            return new JobStatus(path, now, copies, JobRecord.Read(record.Data), null);
+        }
+        catch (Exception e) when (e is InvalidDataException or NoAuthException or NoNodeException)
+        {
+            return new JobStatus(path, now, copies, null, e.Message);
+        }
+    }
+
+    private async Task<JobStatus> SetFormatAsync(string format, CancellationToken cancellation)
+    {
+        for (var pauses = new RetryPauses(_client); ; await pauses.PauseAsync(cancellation).ConfigureAwait(false))
+        {
+            var (record, version) = await ReadRecordAsync(cancellation).ConfigureAwait(false);
+            try
+            {
+                var data = (record with { Format = format }).ToBytes();
+                if (record.Format != format)
+                    await _client.SetAsync(RecordPath, data, version, cancellation).ConfigureAwait(false);
+                return await ReadStatusAsync(_client, _path, cancellation).ConfigureAwait(false);
+            }
+            catch (ZooKeeperException e) when (e.Error == ErrorCode.BadVersion || e.Outcome == RequestOutcome.Unknown)
+            {
+                // The leader has written meanwhile, or the reply was lost. The next read shows which.
+            }
+        }
+    }
+
+    // Returns the last run before the request. A request whose reply is lost must not be sent again: it may be taken.
+    private async Task<JobRun?> RequestAsync(ZooKeeperClient own, CancellationToken cancellation)
+    {
+        for (var pauses = new RetryPauses(_client); ; await pauses.PauseAsync(cancellation).ConfigureAwait(false))
+        {
+            var (record, version) = await ReadRecordAsync(cancellation).ConfigureAwait(false);
+            if (record.IsPaused)
+                throw new InvalidOperationException($"{_path} is paused. Resume it first.");
+            if (record.Last is { Outcome: JobOutcome.Running } run)
+                throw new InvalidOperationException($"The run of {_path} for {run.Due:u} is in progress ({run.By}).");
+            try
+            {
+                var request = new Transaction().Check(RecordPath, version).Create(RequestPath, default, OfRequest);
+                await own.CommitAsync(request, CancellationToken.None).ConfigureAwait(false);
+                return record.Last;
+            }
+            catch (ZooKeeperException e) when (e.Outcome == RequestOutcome.Unknown)
+            {
+                return record.Last;
+            }
+            catch (TransactionFailedException e) when (e.Error == ErrorCode.NodeExists)
+            {
+                throw new InvalidOperationException($"Another request for a run is waiting at {RequestPath}.", e);
+            }
+            catch (TransactionFailedException e) when (e.Error == ErrorCode.BadVersion)
+            {
+                // The leader or an operator has written meanwhile.
+            }
+        }
+    }
+
+    // The leader deletes the request in the transaction that claims its run. So a withdrawn request starts nothing.
+    private async Task<bool> WithdrawIfIgnoredAsync(ZooKeeperClient own, CancellationToken cancellation)
+    {
+        await own.SyncAsync(_path, cancellation).ConfigureAwait(false);
+        var request = await own.ExistsAndWatchAsync(RequestPath, cancellation).ConfigureAwait(false);
+        using var watch = request.Watch;
+        if (request.Value?.EphemeralOwner != own.Session?.Id)
+            return false;
+        Task changed = watch.Changed;
+        await changed.WaitAsync(Patience, own.Options.TimeProvider, cancellation)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellation.ThrowIfCancellationRequested();
+        if (changed.IsCompleted && (await watch.Changed.ConfigureAwait(false)).Kind == WatchEventKind.Deleted)
+            return false;
+        return await own.TryDeleteAsync(RequestPath, -1, cancellation).ConfigureAwait(false);
+    }
+
+    private async Task<(JobRecord Record, int Version)> ReadRecordAsync(CancellationToken cancellation)
+    {
+        await _client.SyncAsync(_path, cancellation).ConfigureAwait(false);
+        var znode = await _client.TryGetAsync(RecordPath, cancellation).ConfigureAwait(false)
+            ?? throw new InvalidOperationException($"There is no scheduled job at {_path}: it has no record.");
+        try
+        {
+            return (JobRecord.Read(znode.Data), znode.Stat.Version);
+        }
+        catch (InvalidDataException e)
+        {
+            throw new InvalidOperationException($"{RecordPath}: {e.Message}", e);
+        }
+    }
+}

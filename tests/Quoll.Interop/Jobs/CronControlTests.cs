@@ -1,0 +1,97 @@
+using System.Text.Json.Nodes;
+using Quoll.Interop.Clients;
+using Quoll.Interop.Servers;
+using static Quoll.Interop.Jobs.CronScene;
+
+namespace Quoll.Interop.Jobs;
+
+/// <summary>An operator controls a job of <c>quoll cron</c>, and limits its runs.</summary>
+[Trait("server", "Quoll")]
+public sealed class CronControlTests
+{
+    [Fact]
+    public async Task Each_action_prints_the_status_or_exits_with_1_and_the_reason()
+    {
+        await using var scene = await StartAsync();
+        Assert.Matches("^1 There is no scheduled job", await ActAsync(scene, "--pause"));
+        using var copy = scene.Start("echo begun; read line");
+        await scene.UntilRecordAsync();
+
+        Assert.Matches("^0 .* running ", await ActAsync(scene, "--run-now"));
+        await copy.ExpectAsync("begun");
+        Assert.Matches("^1 .* is in progress", await ActAsync(scene, "--run-now"));
+        Assert.Matches("^0 .* paused .*continues[^W]*$", await ActAsync(scene, "--pause"));
+        copy.Send("finish");
+        await scene.UntilOutcomeAsync("succeeded");
+        Assert.Matches("^1 .* is paused", await ActAsync(scene, "--run-now"));
+
+        var (code, json) = await scene.Shell.RunAsync("cron", Job, "-o", "json");
+        var job = JsonNode.Parse(json[0])!;
+        Assert.Equal((1, true, 0), (code, (bool)job["paused"]!, (int)job["failures"]!));
+        Assert.Matches("^0 .* succeeded ", await ActAsync(scene, "--resume"));
+        await scene.Shell.DoAsync("cron", Job);
+        await StopAsync(copy);
+    }
+
+    [Theory]
+    [InlineData("--run-timeout", "cancels its run", "failed")]
+    [InlineData("--stop-timeout", "run has 1 seconds", "interrupted")]
+    public async Task A_timeout_stops_the_program(string option, string logged, string outcome)
+    {
+        await using var scene = await WithOwedRunAsync();
+        using var copy = scene.Start("echo begun; exec sleep 600", option, "1s");
+        await copy.ExpectAsync("begun");
+
+        if (option == "--stop-timeout")
+            copy.Terminate();
+
+        await UntilLoggedAsync(copy, logged);
+        await scene.UntilOutcomeAsync(outcome);
+    }
+
+    [Fact]
+    public async Task A_job_goes_on_and_its_copy_stops_while_nobody_reads_its_log()
+    {
+        await using var scene = await StartAsync();
+        using var files = new TempDirectory();
+        const string OnFullPipe = """
+            mkfifo "$0" && exec 3<> "$0"
+            dd if=/dev/zero of="$0" oflag=nonblock bs=4096 2> /dev/null
+            exec "$@" 2>&3
+            """;
+        using var copy = ClientProgram.Start(
+            "sh", "-c", OnFullPipe, files.File("log"), ServerCommand.QuollProgram, "cron", Job, "--schedule",
+            "* * * * * *", "--server", scene.Server.Address, "--", "echo", "ran");
+
+        await copy.ExpectAsync("ran");
+        await copy.ExpectAsync("ran");
+
+        await StopAsync(copy);
+    }
+
+    [Theory]
+    [InlineData("Asia/Tokyo", false, true)]
+    [InlineData("Europe/London", false, true)]
+    [InlineData("Asia/Tokyo", true, false)]
+    [InlineData("Etc/UTC", false, false)]
+    public async Task A_host_outside_UTC_warns_of_a_missing_zone(string zone, bool isGiven, bool warns)
+    {
+        Prerequisites.Require($"/usr/share/zoneinfo/{zone}");
+        await using var scene = await StartAsync();
+        string[] given = isGiven ? ["--time-zone", "UTC"] : [];
+        using var copy = ClientProgram.Start(
+            "sh", ["-c", """TZ=$0 exec "$@" 2>&1""", zone, ServerCommand.QuollProgram, .. Yearly, .. given,
+                "--server", scene.Server.Address, "--", "true"]);
+
+        var first = await copy.NextLineAsync("its first line");
+
+        Assert.Equal(warns, first!.Contains($"time zone is {zone}", StringComparison.Ordinal));
+        await StopAsync(copy);
+    }
+
+    internal static async Task<string> ActAsync(CronScene scene, string action)
+    {
+        var (code, printed) = await scene.Shell.RunAsync("cron", Job, action);
+        return $"{code} {string.Join(' ', printed)}";
+    }
+}
