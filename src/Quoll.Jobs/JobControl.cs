@@ -53,7 +53,7 @@ public sealed class JobControl
 
     /// <summary>Starts a run on the job's leader. Returns when the run is stored as started, not at its end.</summary>
     /// <exception cref="InvalidOperationException">The job is paused, has a run in progress or another request, or has
-    /// no readable record. Nothing was started.</exception>
+    /// no readable record, or the client may not create the request. Nothing was started.</exception>
     /// <exception cref="TimeoutException">No instance took the request within 15 seconds. Nothing was started.
     /// </exception>
     /// <exception cref="ZooKeeperException">A request failed. If its outcome is unknown, a run may start.</exception>
@@ -78,9 +78,7 @@ public sealed class JobControl
             await Background.UntilDoneAsync(_client, removal).ConfigureAwait(false);
             if (e is not ZooKeeperException failure)
                 throw;
-            throw new ZooKeeperException(
-                failure.Error, RequestOutcome.Unknown, _path,
-                $"It is unknown whether a run of {_path} has started. Check the job's status. {e.Message}");
+            throw Unknown($"It is unknown whether a run of {_path} has started.", failure);
         }
 
         throw new TimeoutException(
@@ -108,22 +106,35 @@ public sealed class JobControl
 
     private async Task<JobStatus> SetFormatAsync(string format, CancellationToken cancellation)
     {
+        var mayBeWritten = false;
         for (var pauses = new RetryPauses(_client); ; await pauses.PauseAsync(cancellation).ConfigureAwait(false))
         {
-            var (record, version) = await ReadRecordAsync(cancellation).ConfigureAwait(false);
             try
             {
-                var data = (record with { Format = format }).ToBytes();
+                var (record, version) = await ReadRecordAsync(cancellation).ConfigureAwait(false);
                 if (record.Format != format)
+                {
+                    var data = (record with { Format = format }).ToBytes();
                     await _client.SetAsync(RecordPath, data, version, cancellation).ConfigureAwait(false);
+                    mayBeWritten = true;
+                }
+
                 return await ReadStatusAsync(_client, _path, cancellation).ConfigureAwait(false);
             }
             catch (ZooKeeperException e) when (e.Error == ErrorCode.BadVersion || e.Outcome == RequestOutcome.Unknown)
             {
-                // The leader has written meanwhile, or the reply was lost. The next read shows which.
+                // The leader has written meanwhile, or a reply was lost. The next read shows which.
+                mayBeWritten |= e.Outcome == RequestOutcome.Unknown;
+            }
+            catch (ZooKeeperException e) when (mayBeWritten)
+            {
+                throw Unknown($"It is unknown whether {_path} is paused.", e);
             }
         }
     }
+
+    private ZooKeeperException Unknown(string what, ZooKeeperException cause) =>
+        new(cause.Error, RequestOutcome.Unknown, _path, $"{what} Check the job's status. {cause.Message}");
 
     // Returns the last run before the request. A request whose reply is lost must not be sent again: it may be taken.
     private async Task<JobRun?> RequestAsync(ZooKeeperClient own, CancellationToken cancellation)
@@ -148,6 +159,10 @@ public sealed class JobControl
             catch (TransactionFailedException e) when (e.Error == ErrorCode.NodeExists)
             {
                 throw new InvalidOperationException($"Another request for a run is waiting at {RequestPath}.", e);
+            }
+            catch (TransactionFailedException e) when (e.Error == ErrorCode.NoAuth)
+            {
+                throw new InvalidOperationException($"A run needs the permission to create children of {_path}.", e);
             }
             catch (TransactionFailedException e) when (e.Error == ErrorCode.BadVersion)
             {

@@ -40,15 +40,26 @@ internal sealed class JobHost<T>(ZooKeeperClient client, JobPlan plan, IServiceP
         await _log.FlushAsync().ConfigureAwait(false);
     }
 
-    // Only a program with a host has the assembly of HostOptions, which is loaded when this method is first called.
-    [MethodImpl(MethodImplOptions.NoInlining)]
     private TimeSpan TimeForRun()
     {
-        var allowed = services.GetService<IOptions<HostOptions>>()?.Value.ShutdownTimeout ?? TimeSpan.Zero;
-        if (allowed == Timeout.InfiniteTimeSpan)
-            return JobPlan.HighestLimit;
-        return allowed - Reserve > JobPlan.DefaultStopTimeout ? allowed - Reserve : JobPlan.DefaultStopTimeout;
+        try
+        {
+            var allowed = ShutdownTimeout();
+            if (allowed == Timeout.InfiniteTimeSpan)
+                return JobPlan.HighestLimit;
+            return allowed - Reserve > JobPlan.DefaultStopTimeout ? allowed - Reserve : JobPlan.DefaultStopTimeout;
+        }
+        catch (Exception e) when (e is FileNotFoundException or FileLoadException)
+        {
+            // The program has a host of its own, or Microsoft.Extensions.Hosting in a version before 8.
+            return JobPlan.DefaultStopTimeout;
+        }
     }
+
+    // The assembly of HostOptions is loaded when this method is first called.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private TimeSpan ShutdownTimeout() =>
+        services.GetService<IOptions<HostOptions>>()?.Value.ShutdownTimeout ?? TimeSpan.Zero;
 
     // An exception of the job's constructor or its Dispose counts as a failure of the run.
     private async Task<JobResult> WorkAsync(JobRun run, LockHandle leadership, CancellationToken cancellation)

@@ -55,7 +55,8 @@ internal static partial class JobLogMessages
     public static partial void SkippedInPause(this ILogger logger, string path, DateTimeOffset due);
 
     [LoggerMessage(14, LogLevel.Warning,
-        "The record of job {Path} was deleted, and its leader restores it. To retire a job, first stop its copies")]
+        "The record of job {Path} was deleted, and its leader restores it with the default ACL. To retire a job, first "
+        + "stop its copies")]
     public static partial void RecordDeleted(this ILogger logger, string path);
 
     [LoggerMessage(15, LogLevel.Error,
@@ -67,4 +68,8 @@ internal static partial class JobLogMessages
 
     [LoggerMessage(17, LogLevel.Warning, "Check the schedule of job {Path}: {Warning}")]
     public static partial void ScheduleIsDoubtful(this ILogger logger, string path, string warning);
+
+    [LoggerMessage(18, LogLevel.Warning,
+        "Job {Path} ignores a request for a run: its leader lacks the permission to delete children of that znode")]
+    public static partial void RequestIgnored(this ILogger logger, string path);
 }

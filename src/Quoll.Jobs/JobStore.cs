@@ -19,6 +19,8 @@ internal sealed class JobStore(ZooKeeperClient client, JobPlan plan, LockHandle 
     private long _serverTimeReadAt;
     private JobRecord? _known;
     private Protocol.Records.Stat? _stat;   // null while the server has no record
+    private long _lastRequest;   // a request is known by its czxid
+    private long _ignoredRequest;
 
     /// <summary>The server's time, continued by the monotonic clock since <see cref="ReadClockAsync"/>.</summary>
     public DateTimeOffset Now =>
@@ -51,9 +53,13 @@ internal sealed class JobStore(ZooKeeperClient client, JobPlan plan, LockHandle 
     }
 
     /// <summary>True if an operator waits for a run.</summary>
-    public async Task<bool> HasRequestAsync(CancellationToken cancellation) => IsRequest(
-        await _client.RepeatAsync(token => _client.ExistsAsync(plan.RequestPath, token), cancellation)
-            .ConfigureAwait(false));
+    public async Task<bool> HasRequestAsync(CancellationToken cancellation)
+    {
+        var read = _client.RepeatAsync(token => _client.ExistsAsync(plan.RequestPath, token), cancellation);
+        var request = await DefaultIfDeniedAsync(read).ConfigureAwait(false);
+        _lastRequest = request?.Czxid ?? 0;
+        return IsRequest(request);
+    }
 
     /// <summary>
     /// Replaces the record that was read or written last. False after a conflict or a lost reply: the next read then
@@ -78,6 +84,13 @@ internal sealed class JobStore(ZooKeeperClient client, JobPlan plan, LockHandle 
             var results = await leadership.Fenced.CommitAsync(write, cancellation).ConfigureAwait(false);
             (_known, _stat) = (record, results[0].Stat ?? default);
             return true;
+        }
+        catch (TransactionFailedException e) when (e is { Error: ErrorCode.NoAuth, FailedIndex: 1 })
+        {
+            // The scheduled runs do not need this permission, and must go on.
+            logger.RequestIgnored(plan.Path);
+            _ignoredRequest = _lastRequest;
+            return false;
         }
         catch (ZooKeeperException e) when (IsConflict(e) || Retry.Passes(e))
         {
@@ -113,18 +126,32 @@ internal sealed class JobStore(ZooKeeperClient client, JobPlan plan, LockHandle 
     {
         var record = await WatchAsync(plan.RecordPath, cancellation).ConfigureAwait(false);
         using var recordWatch = record.Watch;
-        var request = await WatchAsync(plan.RequestPath, cancellation).ConfigureAwait(false);
-        using var requestWatch = request.Watch;
+        var request = await DefaultIfDeniedAsync(WatchAsync(plan.RequestPath, cancellation)).ConfigureAwait(false);
+        using Watch? requestWatch = request.Watch;
         var left = until - Now;
         var hasChanged = record.Value?.Version != _stat?.Version || IsRequest(request.Value) != hadRequest;
         if (left <= TimeSpan.Zero || hasChanged)
             return;
-        Task changed = Task.WhenAny(recordWatch.Changed, requestWatch.Changed);
+        Task changed = Task.WhenAny(recordWatch.Changed, (requestWatch ?? recordWatch).Changed);
         await changed.WaitAsync(left, _clock, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     // A persistent znode of that name belongs to somebody else, such as another job below this one.
-    private static bool IsRequest(Protocol.Records.Stat? stat) => stat is { EphemeralOwner: not 0 };
+    private bool IsRequest(Protocol.Records.Stat? stat) =>
+        stat is { EphemeralOwner: not 0 } request && request.Czxid != _ignoredRequest;
+
+    // Anyone may read a real request, so a znode that the leader may not read is none.
+    private static async Task<T?> DefaultIfDeniedAsync<T>(ValueTask<T> read)
+    {
+        try
+        {
+            return await read.ConfigureAwait(false);
+        }
+        catch (NoAuthException e) when (e.Error == ErrorCode.NoAuth)
+        {
+            return default;
+        }
+    }
 
     private static bool IsConflict(ZooKeeperException e) =>
         e.Error is ErrorCode.BadVersion or ErrorCode.NoNode or ErrorCode.NodeExists;

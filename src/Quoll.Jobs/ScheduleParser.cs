@@ -29,6 +29,8 @@ internal static partial class ScheduleParser
         var doubt = DoubtAboutWeekdays(fields);
         if (doubt is not null && fields.Length == 6)
             throw Invalid(text, doubt);
+        if (fields is [_, _, _, _, _, ['*' or '?', ..] days] && StepOf(days) > 1)
+            throw Invalid(text, "Quartz begins a step of weekdays on Sunday, and Spring on Monday. Name the days.");
         var warning = doubt is null ? null : $"It runs on {WithNames(fields[^1], sunday: 0)}. {doubt}";
         return new JobSchedule(text, cron, FindZone(timeZone)) { Warning = warning };
     }
@@ -52,8 +54,8 @@ internal static partial class ScheduleParser
         if (year is not ("*" or "?"))
             return Why;
 
-        // Quartz and Amazon both count Sunday as 1.
-        string[] same = [.. fields[..^2], WithNames(fields[^2], sunday: 1)];
+        // Quartz and Amazon both count Sunday as 1, so their last day is Saturday.
+        string[] same = [.. fields[..^2], fields[^2] == "L" ? "SAT" : WithNames(fields[^2], sunday: 1)];
         return $"{Why} Write '{string.Join(' ', same)}'.";
     }
 

@@ -1,5 +1,7 @@
 using System.CommandLine;
+using Quoll.Client;
 using Quoll.Jobs;
+using Quoll.Protocol;
 
 namespace Quoll.Cli.Shell;
 
@@ -34,6 +36,15 @@ internal sealed class CronActions
         {
             throw new ShellException(e.Message);
         }
+        catch (ZooKeeperException e) when (e is { Error: ErrorCode.NoAuth, Outcome: RequestOutcome.Unknown })
+        {
+            throw new ShellException(e.Message);
+        }
+        catch (OperationCanceledException)
+        {
+            invocation.Console.Note($"Interrupted, but {action.Name} may still take effect. Check the job's status.");
+            throw;
+        }
 
         CronStatus.Show(invocation, [status]);
         if (action == _pause && status is { IsRunning: true, Record.Last: { } run })
@@ -47,6 +58,6 @@ internal sealed class CronActions
         }
 
         if (action == _resume && status.Next <= DateTimeOffset.UtcNow)
-            invocation.Console.Note("A run is owed. It starts now, unless it is later than the job's maximum delay.");
+            invocation.Console.Note("A run is owed. The leader starts it, unless it is later than the maximum delay.");
     }
 }

@@ -54,7 +54,9 @@ internal sealed class CronCommand(ShellContext shell)
         var given = Array.Find(JobFlags, flag => invocation.Parsed.GetResult(flag) is { Implicit: false });
         if (Array.FindAll(_actions.Flags, invocation.Get) is [var action, .. var others])
         {
-            if (others is [_, ..] || given is not null || invocation.Get(_program) is [_, ..])
+            if (others is [var other, ..])
+                throw new UsageException($"Use either {action.Name} or {other.Name}.");
+            if (given is not null || invocation.Get(_program) is [_, ..])
                 throw new UsageException($"{action.Name} takes only the job's path, without a program or its options.");
             return _actions.RunAsync(invocation, action, invocation.Get(_path));
         }

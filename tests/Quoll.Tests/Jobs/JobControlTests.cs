@@ -1,5 +1,6 @@
 using Quoll.Client;
 using Quoll.Jobs;
+using Quoll.Protocol;
 using static Quoll.Tests.Jobs.JobScene;
 
 namespace Quoll.Tests.Jobs;
@@ -25,6 +26,45 @@ public sealed class JobControlTests
         Assert.False((await scene.Control.ResumeAsync()).IsPaused);
         scene.AdvanceTo("02:32:31");
         Assert.Equal("a: 02:30 #2 at 02:32:30", scene.Starts[^1]);
+    }
+
+    [Theory]
+    [InlineData(JobScene.Path, Permissions.All & ~Permissions.Delete, 1)]
+    [InlineData($"{JobScene.Path}/run", Permissions.Admin, 0)]
+    public async Task A_request_that_the_leader_may_not_take_or_read_stops_no_scheduled_run(
+        string znode, Permissions granted, int warnings)
+    {
+        await using var scene = await StartAsync();
+        var copy = scene.Start("a", EachMinute);
+        copy.Stop();
+        scene.AdvanceTo("02:29:51");
+        await scene.Admin.CreateAsync($"{JobScene.Path}/run", "", CreateMode.Ephemeral);
+        await scene.Admin.SetAclAsync(znode, [new(granted, "world", "anyone")]);
+
+        copy = scene.Start("b", EachMinute);
+        scene.AdvanceTo("02:31:01");
+
+        Assert.Equal(["b: 02:30 #1 at 02:30:00", "b: 02:31 #1 at 02:31:00"], scene.Starts);
+        Assert.Equal(warnings, copy.Logged("ignores a request").Count());
+    }
+
+    [Fact]
+    public async Task A_pause_whose_reply_is_lost_before_an_outage_has_an_unknown_result()
+    {
+        await using var scene = await StartAsync();
+        await scene.StoreAsync(At("02:30"));
+        scene.Zk.Faults.DelayClients(TimeSpan.FromSeconds(1));
+        var pause = scene.Control.PauseAsync();
+
+        // The sync and the read take two seconds each, and the write arrives a second later.
+        scene.Clock.Advance(TimeSpan.FromSeconds(5.5));
+        scene.Zk.Faults.Freeze(scene.Zk.Servers[0]);
+        scene.AdvanceTo("02:35:00");
+
+        var failure = await Assert.ThrowsAnyAsync<ZooKeeperException>(() => pause);
+        Assert.Equal(RequestOutcome.Unknown, failure.Outcome);
+        Assert.Contains("unknown whether /jobs/report is paused", failure.Message, StringComparison.Ordinal);
+        scene.Zk.Faults.Heal();
     }
 
     [Fact]

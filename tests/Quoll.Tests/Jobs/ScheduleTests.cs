@@ -51,6 +51,8 @@ public sealed class ScheduleTests
     [InlineData("0 0 30 2 *", "never")]
     [InlineData("0 0 31 4,6 *", "never")]
     [InlineData("0 0 1 * MON", "both")]
+    [InlineData("0 0 9 * * */2", "Name the days")]
+    [InlineData("0 0 9 ? * */3", "Name the days")]
     [InlineData("0 0 */2 * MON", "both")]
     public void A_refused_schedule_is_named_with_the_cause(string schedule, string cause)
     {
@@ -69,6 +71,7 @@ public sealed class ScheduleTests
     [InlineData("0 0 12 * * ? *", "0 0 12 * * ?")]
     [InlineData("0 18 ? * 2-6 *", "0 18 ? * MON-FRI")]
     [InlineData("0 10 * * ? *", "0 10 * * ?")]
+    [InlineData("0 9 ? * L *", "0 9 ? * SAT")]
     [InlineData("0 10 * * ? 2030")]
     [InlineData("0 */24 * * *", "0 0 * * *")]
     [InlineData("*/60 9 * * MON", "0 9 * * MON")]

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 scene_jobs() {
   machines 1
+  sed -i /^clientPortAddress/d /etc/quoll/zoo.cfg
   systemctl start quoll
   serves zk1:2181
   export QUOLL_SERVER=zk1:2181
