@@ -92,7 +92,7 @@ internal sealed class AdminServer(
 
     private string LinkTo(string command) => $"<a href=\"{_settings.Commands}/{command}\">{command}</a>\n<br/>\n";
 
-    private bool IsOpen => _settings.Http.Address is not { } address || !IPAddress.IsLoopback(address);
+    private bool IsOpen => _settings.Http.IsPublic;
 
     // With HTTPS, the browser has compared the name with this server's certificate.
     private bool IsMeant(HttpRequest request) =>

@@ -142,6 +142,10 @@ public sealed class Introspection
     /// <inheritdoc cref="AccessControl.OwnsRoot"/>
     internal bool OwnsRoot(ProvedIdentity[] identities) => Access.OwnsRoot(Tree, identities);
 
+    /// <summary>True if the root's ACL lets every client change it.</summary>
+    internal bool MayAnyoneAdministerRoot => Tree.Acls[Tree[DataTree.Root].Acl].Entries.Any(
+        entry => entry.Permissions.HasFlag(Permissions.Admin) && AclInheritance.IsForAnybody(entry));
+
     /// <summary>True if the root's ACL grants everything to the address of these identities.</summary>
     internal bool AddressOwnsRoot(ProvedIdentity[] identities) => Tree.Acls[Tree[DataTree.Root].Acl].Entries.Any(entry =>
         entry is { Scheme: "ip", Permissions: Permissions.All }

@@ -289,7 +289,7 @@ public enum NoticeKind
     /// <summary>The server goes on without those writes. The text says why.</summary>
     WritesLost,
 
-    /// <summary>The leader ends the session with this id, because the operator in the text has asked for it.</summary>
+    /// <summary>The session with this id ends, because the operator in the text has asked for it.</summary>
     SessionEndRequested,
 }
 

@@ -335,6 +335,10 @@ public sealed class QuorumPeer
     /// </summary>
     public int OnBytes(Link link, ReadOnlySpan<byte> bytes) => Ensemble.OnBytes(link, bytes);
 
+    /// <summary>A caller of the HTTP API has taken a session over from its client, and closed it.</summary>
+    internal void OnSessionEndedBy(long session, Access.ProvedIdentity[] identities, string address) =>
+        _replica.Service.Maintenance.ReportEnd(session, identities, address);
+
     /// <summary>For tests: the epoch in which this server leads an ensemble; null if it does not.</summary>
     internal long? LeadsInEpoch => _member?.Roles.Leader?.Epoch;
 

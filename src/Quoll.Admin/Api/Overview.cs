@@ -77,10 +77,10 @@ internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
     public async Task<OwnReport> ReportAsync(OpenFiles files, ProvedIdentity[]? identities)
     {
         var config = subject.Configuration();
-        var (measurement, conflict, ofTree, waited, broken) = await subject.Loop.AskAsync(peer => (
+        var (measurement, conflict, ofTree, waited, broken, isRootOpen) = await subject.Loop.AskAsync(peer => (
             subject.Metrics.Copy(peer.Introspection), ConflictText.Of(peer.Introspection, config),
             TreeFindings.Of(peer.Introspection, identities), MetricTable.WaitsOf(peer.Introspection),
-            BrokenLinksOf(peer.Introspection)));
+            BrokenLinksOf(peer.Introspection), peer.Introspection.MayAnyoneAdministerRoot));
         var numbers = _recent.Of("", NumbersOf(measurement, files), PeerLoop.WallClock);
         var (status, ensemble) = (measurement.Status, config.Quorum.Ensemble);
         var role = status is { Serves: true, IsReadOnly: false } ? AskedServer.ParseRole(status.Mode) : ServerRole.None;
@@ -95,7 +95,7 @@ internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
         long[] learners = status.Leader is { } leader ? [.. leader.Followers, .. leader.Observers] : [];
         return new OwnReport(
             server.With(numbers), ensemble?.ToString(), learners, numbers.All, ofTree, Secret, broken, Revoked,
-            [.. SetupAdvice.OfKeys(config)],
+            [.. SetupAdvice.OfKeys(config), .. isRootOpen ? SetupAdvice.OfOpenRoot(config) : []],
             RoomReport.Of(subject.Loop.Memory, status.Connections, config.Limits.Connections));
     }
 

@@ -94,6 +94,8 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
         {
             throw Explain(e, "/", "");
         }
+
+        loop.Post(peer => peer.OnSessionEndedBy(session, caller.Identities, caller.Address));
     }
 
     /// <summary>Creates the znodes of an export, as far as they do not exist.</summary>

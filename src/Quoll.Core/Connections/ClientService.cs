@@ -35,7 +35,6 @@ internal sealed class ClientService : ISessionEvents
     private readonly RequestThrottle _throttle;
     private readonly RateLimiter _limiter;
     private readonly LeaseGuard _guard;
-    private readonly Maintenance _maintenance;
 
     public ClientService(Database database, ClientContext context)
     {
@@ -58,7 +57,7 @@ internal sealed class ClientService : ISessionEvents
         _guard = new LeaseGuard(context, Hold);
         Dismissals = new Dismissals(this, database, context);
         Replaced = new ReplacedConnections(_outbox.Clients);
-        _maintenance = new Maintenance(database, access, Dismissals, Expiry, context);
+        Maintenance = new Maintenance(database, access, Dismissals, Expiry, context);
     }
 
     public Database Database { get; }
@@ -74,6 +73,8 @@ internal sealed class ClientService : ISessionEvents
     public ElectionHold Hold { get; }
 
     public Dismissals Dismissals { get; }
+
+    public Maintenance Maintenance { get; }
 
     public ReplacedConnections Replaced { get; }
 
@@ -341,7 +342,7 @@ internal sealed class ClientService : ISessionEvents
             DisconnectReplaced(client);
     }
 
-    void ISessionEvents.OnMaintenance(in ClientRequest request) => _maintenance.Answer(request);
+    void ISessionEvents.OnMaintenance(in ClientRequest request) => Maintenance.Answer(request);
 
     public void OnSessionClosed(long id, Client? askedFor)
     {

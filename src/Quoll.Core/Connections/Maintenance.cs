@@ -11,13 +11,19 @@ namespace Quoll.Core.Connections;
 
 /// <summary>
 /// Answers operators' requests. Those that move clients or the leadership need the permission for <c>reconfig</c>. An
-/// ACL can grant that to anyone or to an address, so only an owner of the root may end a session.
+/// ACL can grant that to anyone or to an address, so only an owner of the root may end a session. While the root is
+/// open, any client can become its owner. So with a session secret, which protects sessions, only the superuser may.
 /// </summary>
 internal sealed class Maintenance(
     Database database, AccessControl access, Dismissals dismissals, SessionExpiry expiry, ClientContext context)
 {
     private const string NeedsOwner = "only the superuser, or a user to whom the ACL of / grants all permissions by "
         + "name, may end a session. Log in as such a user, with --auth";
+
+    private const string NeedsSuperuser = "only the superuser may end a session, because the servers have a session "
+        + "secret. Log in with --auth as the user of DigestAuthenticationProvider.superDigest, or as another superuser";
+
+    private const int MaxName = 100;
 
     private readonly ClientLane _lane = context.Outbox.Clients;
 
@@ -41,6 +47,19 @@ internal sealed class Maintenance(
             Refuse(request, ErrorCode.BadArguments);
     }
 
+    /// <summary>Tells the log, the events and the audit log which owner of the root ends a session.</summary>
+    public void ReportEnd(long session, ProvedIdentity[] identities, string address)
+    {
+        // The name of another digest identity could be a password. The owner's is still a text that a client chose.
+        var owner = Array.Find(identities, identity => access.OwnsRoot(database.Tree, [identity]));
+        var name = AccessControl.VerifiedNameIn(identities)?.Name
+            ?? (owner is null ? "?" : AccessControl.NameOf(owner));
+        var printable = string.Concat(name.Take(MaxName).Select(letter => char.IsControl(letter) ? '?' : letter));
+        context.Outbox.Notices.Add(new Notice(NoticeKind.SessionEndRequested, session, 0, $"{printable} at {address}"));
+        if (database.Options.Audits)
+            context.Outbox.Audited.Add(new(OpCode.Maintain, session) { Address = address, Identities = identities });
+    }
+
     private void SetPass(in ClientRequest request, long pass)
     {
         request.Client.Pass = pass;
@@ -50,22 +69,22 @@ internal sealed class Maintenance(
     // Each refusal is a text. The shell can then recognize an older server, which returns NoAuth or BadArguments.
     private void EndSession(in ClientRequest request, long session)
     {
-        if (OwnerAmong(request.Identities) is not { } owner)
-            Reply(request, 0, NeedsOwner);
-        else if (!context.Leads() || context.State.Mode != ServingMode.Serving)
-            Reply(request, 0, "the server that received the request is not the leader, or is stepping down");
-        else if (!context.State.DiskHasFreeSpace)
-            Reply(request, 0, "the leader's disk is full");
-        else
-            Reply(request, expiry.TryExpire(session, $"{owner} at {request.Client.Address}") ? 1 : 0, null);
+        var refusal = WhyNotEnd(request.Identities);
+        var ends = refusal is null && expiry.TryClose(session);
+        if (ends)
+            ReportEnd(session, request.Identities, request.Client.Address);
+        Reply(request, ends ? 1 : 0, refusal);
     }
 
-    // The name of another digest identity could be a password, or any text that the client has chosen for the log.
-    private string? OwnerAmong(ProvedIdentity[] identities)
+    private string? WhyNotEnd(ProvedIdentity[] identities)
     {
-        if (Array.Find(identities, identity => access.OwnsRoot(database.Tree, [identity])) is not { } owner)
-            return null;
-        return AccessControl.VerifiedNameIn(identities)?.Name ?? AccessControl.NameOf(owner);
+        if (database.Options.SessionSecret is not null && !identities.Any(each => each.Scheme == AccessControl.Super))
+            return NeedsSuperuser;
+        if (!access.OwnsRoot(database.Tree, identities))
+            return NeedsOwner;
+        if (!context.Leads() || context.State.Mode != ServingMode.Serving)
+            return "the server that received the request is not the leader, or is stepping down";
+        return context.State.DiskHasFreeSpace ? null : "the leader's disk is full";
     }
 
     private bool MayMaintain(ProvedIdentity[] identities)

@@ -119,14 +119,18 @@ internal sealed class SessionExpiry(ClientService service, Database database, Cl
     }
 
     /// <summary>Expires a session now; false if it does not exist or is already closing.</summary>
-    /// <param name="id">The session.</param>
-    /// <param name="caller">The operator who asks for it, for the log; null to report an ordinary expiry.</param>
-    public bool TryExpire(long id, string? caller = null)
+    public bool TryExpire(long id)
+    {
+        if (_sessions.Shared.Find(id) is { Closing: false } session)
+            context.Outbox.Notices.Add(new Notice(NoticeKind.SessionExpired, id, session.Timeout));
+        return TryClose(id);
+    }
+
+    /// <summary>Like <see cref="TryExpire"/>, but reports no expiry.</summary>
+    public bool TryClose(long id)
     {
         if (_sessions.Shared.Find(id) is not { Closing: false } session)
             return false;
-        var kind = caller is null ? NoticeKind.SessionExpired : NoticeKind.SessionEndRequested;
-        context.Outbox.Notices.Add(new Notice(kind, id, session.Timeout, caller));
         service.Pipeline.SubmitCloseSession(null, session, 0);
         return true;
     }

@@ -6,9 +6,9 @@ namespace Quoll.Core.Requests;
 /// <summary>A finished operation as plain data, from which the host writes a line of the audit log.</summary>
 /// <param name="Op">
 /// The operation. <see cref="OpCode.Auth"/> stands for a failed authentication, and <see cref="OpCode.CloseSession"/> for the deletion of
-/// an ephemeral znode whose session has ended.
+/// an ephemeral znode whose session has ended. <see cref="OpCode.Maintain"/> stands for an operator's end of a session.
 /// </param>
-/// <param name="SessionId">The client's session.</param>
+/// <param name="SessionId">The client's session, or the one that an operator ends.</param>
 internal sealed record AuditRecord(OpCode Op, long SessionId)
 {
     /// <summary>The client's address; null if the server itself acted.</summary>

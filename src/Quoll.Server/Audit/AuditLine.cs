@@ -87,6 +87,7 @@ internal sealed record AuditLine(string Operation, string Result)
         OpCode.Reconfig => "reconfig",
         OpCode.CloseSession => "ephemeralZNodeDeletionOnSessionCloseOrExpire",
         OpCode.Auth => "authFailure",
+        OpCode.Maintain => "endSession",
         _ => throw new System.Diagnostics.UnreachableException($"the audit log has no name for {op}"),
     };
 

@@ -10,6 +10,9 @@ internal sealed record HttpSettings
     /// <summary>The address; null for every address.</summary>
     public IPAddress? Address { get; init; }
 
+    /// <summary>True unless the address is a loopback address.</summary>
+    public bool IsPublic => Address is null || !IPAddress.IsLoopback(Address);
+
     public int Port { get; init; }
 
     /// <summary>The longest pause between two requests on a connection.</summary>

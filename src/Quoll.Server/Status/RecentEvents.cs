@@ -40,6 +40,8 @@ internal sealed class RecentEvents
             NoticeKind.LearnerRefused => ("warn", $"lost server {notice.Id}: {notice.Text}"),
             NoticeKind.MembersChanged => ("ok", $"applied a new ensemble configuration: {notice.Text}"),
             NoticeKind.SessionExpired => ("warn", "expired a session"),
+            NoticeKind.SessionEndRequested => ("warn",
+                $"ended session 0x{notice.Id:x} at the request of {notice.Text}"),
             NoticeKind.TimePassedUnseen => ("warn", $"stalled for {notice.Value} ms"),
             NoticeKind.DigestMismatch => ("fault", "found that its data differs from its leader's"),
             NoticeKind.HistoryConflict => ("fault",

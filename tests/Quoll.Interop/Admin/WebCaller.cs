@@ -12,7 +12,8 @@ internal sealed class WebCaller : IDisposable
     /// <param name="port">The port.</param>
     /// <param name="trust">The file of the server's authority; null for plain HTTP.</param>
     /// <param name="key">The file of the caller's key and certificate; null for none.</param>
-    public WebCaller(int port, string? trust = null, string? key = null)
+    /// <param name="host">The server's name or address.</param>
+    public WebCaller(int port, string? trust = null, string? key = null, string host = "localhost")
     {
         var tls = new SslClientAuthenticationOptions();
         if (trust is not null)
@@ -26,7 +27,7 @@ internal sealed class WebCaller : IDisposable
             tls.ClientCertificateContext = SslStreamCertificateContext.Create(X509Certificate2.CreateFromPemFile(key), null, offline: true);
         _http = new HttpClient(new SocketsHttpHandler { SslOptions = tls })
         {
-            BaseAddress = new Uri($"{(trust is null ? "http" : "https")}://localhost:{port}"),
+            BaseAddress = new Uri($"{(trust is null ? "http" : "https")}://{host}:{port}"),
         };
     }
 

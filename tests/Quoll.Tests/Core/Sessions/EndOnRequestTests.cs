@@ -84,12 +84,32 @@ public sealed class EndOnRequestTests
     }
 
     [Theory]
+    [InlineData(nameof(SecretUse.Require), false), InlineData(nameof(SecretUse.Require), true)]
+    [InlineData(nameof(SecretUse.Give), false), InlineData(nameof(SecretUse.Accept), true)]
+    public void With_a_session_secret_an_owner_of_the_root_ends_no_session(string use, bool skipsAcls)
+    {
+        var secret = new SessionSecret(new byte[32], Enum.Parse<SecretUse>(use));
+        var server = new PeerDriver(WithSuperuser(new PeerOptions { SkipAcl = skipsAcls, SessionSecret = secret }));
+        var (holder, caller) = (server.Connect(), server.Connect());
+        caller.Do(Ask.AddAuth("digest", Ann));
+        caller.Do(Ask.SetAcl("/", -1, new AclLine(31, "digest", DigestOf(Ann))));
+
+        var (count, refusal) = AnswerIn(caller.Do(Request(holder.SessionId)));
+
+        Assert.Equal((0, false), (count, holder.IsClosed));
+        Assert.Contains("superDigest", refusal, StringComparison.Ordinal);
+        caller.Do(Ask.AddAuth("digest", Root));
+        Assert.Equal((1, null), AnswerIn(caller.Do(Request(holder.SessionId))));
+    }
+
+    [Theory]
     [InlineData(Root, "super at 10.0.0.9"), InlineData(Ann, "ann at 10.0.0.9")]
+    [InlineData("\u001b[2J\rbob:his", "?[2J?bob at 10.0.0.9")]
     public void The_log_names_the_identity_that_had_the_permission_and_no_expiry_is_counted(string login, string named)
     {
         var server = new PeerDriver(WithSuperuser(new PeerOptions()));
         var (holder, caller) = (server.Connect(), server.Connect(address: "10.0.0.9"));
-        holder.Do(Ask.SetAcl("/", -1, new AclLine(31, "digest", DigestOf(Ann))));
+        holder.Do(Ask.SetAcl("/", -1, new AclLine(31, "digest", DigestOf(login == Root ? Ann : login))));
         caller.Do(Ask.AddAuth("digest", "a-password-without-a-user"));
         caller.Do(Ask.AddAuth("digest", login));
 
