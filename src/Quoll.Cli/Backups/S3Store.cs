@@ -37,7 +37,10 @@ internal sealed class S3Store : IBackupStore
         var endpoint = Variable("AWS_ENDPOINT_URL_S3") ?? Variable("AWS_ENDPOINT_URL");
         if (endpoint is not null && !(Uri.TryCreate(endpoint, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https"))
             throw new ArgumentException($"The endpoint {endpoint} (AWS_ENDPOINT_URL) must begin with https:// or http://.");
-        _client = new(() => Connect(endpoint));
+        var style = Variable("AWS_S3_FORCE_PATH_STYLE") ?? "true";
+        if (!bool.TryParse(style, out var forcesPath))
+            throw new ArgumentException($"AWS_S3_FORCE_PATH_STYLE={style}: expected true or false.");
+        _client = new(() => Connect(endpoint, forcesPath));
     }
 
     public Task<IReadOnlyList<StoredFile>> ListAsync(CancellationToken stop) =>
@@ -122,7 +125,7 @@ internal sealed class S3Store : IBackupStore
     // The SDK finds the client for roles by its name, so a native program must keep it.
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(AmazonSecurityTokenServiceClient))]
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(AmazonSecurityTokenServiceConfig))]
-    private static AmazonS3Client Connect(string? endpoint)
+    private static AmazonS3Client Connect(string? endpoint, bool forcesPath)
     {
         var region = Variable("AWS_REGION") ?? Variable("AWS_DEFAULT_REGION");
         var config = new AmazonS3Config { RetryMode = RequestRetryMode.Standard, MaxErrorRetry = Attempts };
@@ -132,7 +135,7 @@ internal sealed class S3Store : IBackupStore
             (config.ServiceURL, config.AuthenticationRegion) = (endpoint, region ?? RegionOfProfile());
         if (config.ServiceURL is null)
             config.RegionEndpoint ??= RegionEndpoint.USEast1;
-        config.ForcePathStyle = config.ServiceURL is not null;
+        config.ForcePathStyle = forcesPath && config.ServiceURL is not null;
         return new AmazonS3Client(config);
     }
 
@@ -142,7 +145,8 @@ internal sealed class S3Store : IBackupStore
 
     private async Task UploadAsync(AmazonS3Client client, string name, Stream file, CancellationToken stop)
     {
-        var sum = Convert.ToBase64String(await SHA256.HashDataAsync(file, stop));
+        var hasSum = client.Config.RequestChecksumCalculation != RequestChecksumCalculation.WHEN_REQUIRED;
+        var sum = hasSum ? Convert.ToBase64String(await SHA256.HashDataAsync(file, stop)) : null;
         file.Position = 0;
         using var limit = Limit(stop);
         var request = new PutObjectRequest

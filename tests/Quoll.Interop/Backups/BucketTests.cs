@@ -89,6 +89,45 @@ public sealed class BucketTests
         Assert.Equal(1, (await backup).ExitCode);
     }
 
+    // The imitation is the command's HTTP proxy, so that its host names need no DNS.
+    [Theory]
+    [InlineData(null, null, "store.test/backups/", true)]
+    [InlineData("false", "when_required", "backups.store.test/", false)]
+    public async Task Variables_put_the_bucket_into_the_host_name_and_leave_the_checksum_out(
+        string? forcesPath, string? calculation, string address, bool hasChecksum)
+    {
+        const string List = "<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>";
+        var stop = TestContext.Current.CancellationToken;
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        using var store = new TcpListener(IPAddress.Loopback, _port);
+        store.Start();
+        var command = Command(Secret, ["backup", "s3://backups/zk", "--data", server.ConfigFile]);
+        var variables = command.Environment;
+        (variables["AWS_ENDPOINT_URL"], variables["http_proxy"]) = ("http://store.test", $"http://127.0.0.1:{_port}");
+        variables["AWS_S3_FORCE_PATH_STYLE"] = forcesPath;
+        variables["AWS_REQUEST_CHECKSUM_CALCULATION"] = calculation;
+        variables["no_proxy"] = variables["NO_PROXY"] = null;
+        using var program = ClientProgram.Start(command);
+
+        using var caller = await store.AcceptTcpClientAsync(stop).AsTask().WaitAsync(TimeSpan.FromMinutes(1), stop);
+        using var requests = new StreamReader(caller.GetStream());
+        Assert.StartsWith($"GET http://{address}", await ReadHeadAsync(), StringComparison.Ordinal);
+        await caller.Client.SendAsync(
+            Encoding.ASCII.GetBytes($"HTTP/1.1 200 OK\r\nContent-Length: {List.Length}\r\n\r\n{List}"), stop);
+
+        var upload = await ReadHeadAsync();
+        Assert.StartsWith($"PUT http://{address}zk/", upload, StringComparison.Ordinal);
+        Assert.Equal(hasChecksum, upload.Contains("checksum", StringComparison.OrdinalIgnoreCase));
+
+        async Task<string> ReadHeadAsync()
+        {
+            var head = new StringBuilder();
+            while (await requests.ReadLineAsync(stop).AsTask().WaitAsync(TimeSpan.FromMinutes(1), stop) is [_, ..] line)
+                head.AppendLine(line);
+            return head.ToString();
+        }
+    }
+
     // The SDK blocks while it waits for the rest. That must not be on the thread that receives the rest.
     [Fact]
     public async Task An_answer_may_arrive_in_pieces()
