@@ -10,11 +10,11 @@ internal static class InitTemplates
     public const string Refusal = "inheritAcls.refuseOpening=true";
 
     /// <summary>The end of <c>client.cfg</c> if a server is named by its IP address.</summary>
-    public const string NoSasl = """
+    public const string FixedPrincipal = """
 
-        # With SASL, Apache's 3.9 shell looks up the name of a server's address, and then refuses the certificate.
-        # Remove this line to log in by SASL: the quoll commands obey it, too.
-        zookeeper.sasl.client=false
+        # Without this line, Apache's 3.9 shell looks up the name of a server's address, and refuses the certificate.
+        # To log in by Kerberos, write the servers' principal here.
+        zookeeper.server.principal=zookeeper/zookeeper
 
         """;
 

@@ -119,10 +119,11 @@ internal sealed class InitWriter(InitFolder folder, Action<string> note)
         folder.CreateFolder(home);
         Add($"{home}/{EnsembleAuthority.CertificateFile}", folder.Read(EnsembleAuthority.CertificateFile));
 
-        // An existing file may lack the line for SASL, because it is older, or because its user logs in by SASL.
+        // An existing file may lack the principal, because it is older, or because its user logs in by Kerberos.
         var (file, text) = ($"{home}/client.cfg", InitTemplates.ClientCfg(keyStore));
+        var hasAddress = hosts.Any(host => IPAddress.TryParse(host, out _));
         if (!HasText(file, text))
-            Add(file, hosts.Any(host => IPAddress.TryParse(host, out _)) ? text + InitTemplates.NoSasl : text);
+            Add(file, hasAddress ? text + InitTemplates.FixedPrincipal : text);
     }
 
     private void Add(string name, string text)

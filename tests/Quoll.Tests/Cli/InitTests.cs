@@ -371,18 +371,25 @@ public sealed class InitTests : IDisposable
     [InlineData("zk1,zk2,zk3", false)]
     [InlineData("zk1,192.0.2.2,zk3", true)]
     [InlineData("2001:db8::1", true)]
-    public void SASL_is_off_only_if_a_server_is_named_by_its_address(string servers, bool isOff)
+    public void The_principal_is_fixed_if_a_server_is_named_by_its_address_and_SASL_stays_on(
+        string servers, bool isFixed)
     {
         Run(0, "--servers", servers, "--clients", "app");
 
         Assert.All(Files("client.cfg"), file =>
-            Assert.Equal(isOff, File.ReadLines(file).Contains("zookeeper.sasl.client=false")));
-        Assert.NotNull(ClientConfiguration.Read(At("clients/app/client.cfg")).Tls);
+            Assert.Equal(isFixed, File.ReadLines(file).Contains("zookeeper.server.principal=zookeeper/zookeeper")));
+        File.WriteAllText(At("jaas.conf"), """
+            Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="bob" password="his"; };
+            """);
+        File.AppendAllText(At("clients/app/client.cfg"), $"java.security.auth.login.config={At("jaas.conf")}\n");
+        var configuration = ClientConfiguration.Read(At("clients/app/client.cfg"));
+        Assert.NotNull(configuration.Tls);
+        Assert.NotNull(configuration.Login);
         Assert.DoesNotContain("Kept", Run(0, "--renew"), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_client_configuration_that_leaves_SASL_on_stays_without_a_note()
+    public void A_client_configuration_without_the_principal_stays_without_a_note()
     {
         Run(0, "--servers", "192.0.2.1", "--clients", "app");
         File.WriteAllText(At("clients/app/client.cfg"), InitTemplates.ClientCfg("client.pem"));
