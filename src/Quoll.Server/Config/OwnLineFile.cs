@@ -37,8 +37,12 @@ internal static class OwnLineFile
     {
         if (Read(directory, self.Id)?.ToString() == self.ToString())
             return;
+
+        // The directory's user could have left a link, through which root must not write.
         var path = Path.Combine(directory, Name);
-        File.WriteAllText(path + ".tmp", $"server.{self.Id}={self}\n");
+        File.Delete(path + ".tmp");
+        using (var file = new StreamWriter(new FileStream(path + ".tmp", FileMode.CreateNew)))
+            file.Write($"server.{self.Id}={self}\n");
         SharedFiles.Replace(path + ".tmp", path);
     }
 }

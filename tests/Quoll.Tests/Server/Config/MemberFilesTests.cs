@@ -97,6 +97,19 @@ public sealed class MemberFilesTests : IDisposable
         Assert.Null(OwnLineFile.Read(_folder.FullName, 5));
     }
 
+    [Fact]
+    public void The_own_line_is_not_written_through_a_link()
+    {
+        Portability.RequireSymbolicLinks();
+        System.IO.File.WriteAllText(File("other"), "kept");
+        System.IO.File.CreateSymbolicLink(File($"{OwnLineFile.Name}.tmp"), File("other"));
+
+        OwnLineFile.Save(_folder.FullName, Member.Parse(4, "d:1:2;2181", out _)!);
+
+        Assert.Equal("kept", Read("other"));
+        Assert.NotNull(OwnLineFile.Read(_folder.FullName, 4));
+    }
+
     public void Dispose() => _folder.Delete(recursive: true);
 
     private string File(string name) => Path.Combine(_folder.FullName, name);
