@@ -127,7 +127,7 @@ internal sealed partial class MomentText(DateTimeOffset now, TimeZoneInfo zone)
     [GeneratedRegex(@"\s+")]
     private static partial Regex Blanks();
 
-    [GeneratedRegex(@"\A-?(?<age>[\d.]+[a-z]+)( ago)?\z")]
+    [GeneratedRegex(@"\A-?(?<age>([\d.]+[a-z]+)+)( ago)?\z")]
     private static partial Regex Age();
 
     [GeneratedRegex(@"\A[A-Z][a-z]{2} (?<month>[A-Z][a-z]{2}) (?<day>[0-9]{1,2}) (?<time>[0-9:]{8}( \S+)?) (?<year>[0-9]{4})\z")]

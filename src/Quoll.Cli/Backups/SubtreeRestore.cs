@@ -49,7 +49,7 @@ internal sealed class SubtreeRestore(Invocation invocation, RestoredState earlie
         var isThere = await client.ExistsAsync(into, invocation.Stop) is not null;
         var pairs = parents.ToAsyncEnumerable().Concat(PairAsync(client, isThere));
         var done = await Copying.RunAsync(invocation, pairs, rules, top, plan => Confirm(plan, client));
-        invocation.Show(() => $"{done} znodes were restored", () => done);
+        invocation.Show(() => $"{Plural.Of(done, "znode was", "znodes were")} restored", () => done);
     }
 
     /// <summary>The command that restores this subtree from the state of a zxid.</summary>

@@ -50,8 +50,9 @@ internal static partial class MemberListFile
 
     private static bool IsSetting(string key) => ConfigKeys.Find(ConfigKeys.Canonical(key)) is not null;
 
-    private static bool HasMemberAddress(string value) =>
-        value.Split(AroundAddress).Any(word => Member.Parse(0, word, out _) is not null);
+    // A time of day, as in the output of config -s, looks like host:port:port, but no host has only digits.
+    private static bool HasMemberAddress(string value) => value.Split(AroundAddress)
+        .Any(word => !word.Split(':')[0].All(char.IsAsciiDigit) && Member.Parse(0, word, out _) is not null);
 
     // An entry becomes a part of the previous value if that ends in a backslash, or lacks its line end.
     [GeneratedRegex(@"server\.\d+\s*[=:]\s*\S+:\d+:\d+")]

@@ -42,7 +42,8 @@ internal static class ArchiveCommands
             }
 
             if (invocation.Get(file) is { } written)
-                invocation.Show(() => $"{count} znodes were written to {written}", () => count);
+                invocation.Show(
+                    () => $"{Plural.Of(count, "znode was", "znodes were")} written to {written}", () => count);
         }, invocation => invocation.Get(file) is null && invocation.Console.HasResult),
         path, file, ephemerals, moment, past.Data, past.Logs);
     }

@@ -2,8 +2,10 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json.Nodes;
 using Quoll.Client;
+using Quoll.Client.Requests;
 using Quoll.Protocol;
 using Quoll.Protocol.Records;
+using Quoll.Server.Config;
 using Quoll.Tools.Subtrees;
 
 namespace Quoll.Cli.Shell;
@@ -19,6 +21,9 @@ internal sealed class CheckedDeletion(Invocation invocation, ZooKeeperClient cli
 
     private readonly int[] _counts = new int[Enum.GetValues<Outcome>().Length];
     private string? _firstRefused;
+
+    // The last transaction before the first delete.
+    private long? _before;
 
     private enum Outcome
     {
@@ -74,6 +79,7 @@ internal sealed class CheckedDeletion(Invocation invocation, ZooKeeperClient cli
     private async Task DeleteAsync(List<PlannedDelete> batch)
     {
         var unchanged = await CheckAsync(batch);
+        _before ??= client.Session?.KnownZxid;
         if (unchanged.Count == 0 || await TryCommitAsync(unchanged))
             return;
 
@@ -215,6 +221,14 @@ internal sealed class CheckedDeletion(Invocation invocation, ZooKeeperClient cli
         {
             invocation.Console.Error($"A reply was lost, so {Plural.Of(unknown, "further znode")} may have been "
                 + "deleted. Run the command again to finish.");
+        }
+
+        if (deleted > 0)
+        {
+            invocation.Console.Note("To undo this, run the following on a server, with its zoo.cfg. It also restores "
+                + "the znodes of this subtree that other clients have deleted since.\n"
+                + $"  quoll restore /etc/quoll/zoo.cfg --at 0x{_before:x} "
+                + $"--subtree {ShellQuote.Quote(Paths.Join(client.Root, plan.Root))}");
         }
     }
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Quoll.Protocol;
 using Quoll.Server.Config;
 using Quoll.Tools.Subtrees;
 
@@ -34,7 +35,7 @@ internal static class CopyCommands
                     + (invocation.Get(recursive) ? "" : "sed -n 1p | ")
                     + $"quoll import {ShellQuote.Quote(target)} --skip{(ignores ? " --counters children" : "")})"),
             });
-            invocation.Show(() => $"{count} znodes were copied", () => count);
+            invocation.Show(() => $"{Plural.Of(count, "znode was", "znodes were")} copied", () => count);
         }, from, to, recursive, counters);
     }
 

@@ -17,37 +17,52 @@ internal readonly record struct PlannedDelete(string Path, long Mzxid, int Avers
 }
 
 /// <summary>
-/// The znodes that <c>find --delete</c> will delete. It keeps only the path and 24 bytes for each of them.
+/// The znodes that <c>find --delete</c> will delete. For most of them, it keeps only the path and 24 bytes.
 /// </summary>
 internal sealed class DeletionPlan
 {
     // The znodes from the root to the current one.
     private readonly Stack<OpenZnode> _open = new();
-    private readonly string _root;
-    private int _emptied;
-    private string? _firstEmptied;
 
-    private DeletionPlan(string root) => _root = root;
+    // The pzxid of each planned znode that has lost a child.
+    private readonly Dictionary<string, long> _childChanges = [];
+
+    // The last transaction that is known to precede the limit of --older.
+    private long _lastOld;
+
+    private DeletionPlan(string root) => Root = root;
+
+    public string Root { get; }
 
     /// <summary>The znodes to delete, children before their parents.</summary>
     public List<PlannedDelete> Deletes { get; } = [];
 
-    /// <summary>The number of matches below the root that are ephemeral, unreadable, or above one that stays.</summary>
+    /// <summary>The number of matches below the root that are ephemeral, unreadable, in use, or above one that
+    /// stays.</summary>
     public int Spared { get; private set; }
 
     /// <summary>Walks the whole subtree, except the server's own znodes. It changes nothing.</summary>
-    public static async Task<DeletionPlan> MakeAsync(Invocation invocation, string root, Func<Visited, bool> matches)
+    /// <param name="invocation">The command.</param>
+    /// <param name="root">The top of the subtree.</param>
+    /// <param name="matches">The conditions.</param>
+    /// <param name="oldBefore">The limit of <c>--older</c> as an <c>mtime</c>; null without that option.</param>
+    public static async Task<DeletionPlan> MakeAsync(
+        Invocation invocation, string root, Func<Visited, bool> matches, long? oldBefore)
     {
         var (client, plan, count) = (await invocation.ConnectAsync(), new DeletionPlan(root), 0);
         await client.SyncAsync(root, invocation.Stop);
         await foreach (var visited in ReadableWalk.OfAsync(invocation, root, ChildrenOf))
         {
             invocation.Console.Progress(++count, "znodes read");
+            if (visited.Stat.Mtime < oldBefore)
+                plan._lastOld = Math.Max(plan._lastOld, visited.Stat.Mzxid);
             plan.LeaveUpTo(visited.Depth);
             plan._open.Push(new OpenZnode(visited, visited.Depth > 0 && !IsOfServer(visited) && matches(visited)));
         }
 
         plan.LeaveUpTo(0);
+        if (oldBefore is not null)
+            plan.SpareParentsInUse();
         return plan;
 
         string[] ChildrenOf(Visited parent) => IsOfServer(parent) ? [] : parent.Children;
@@ -62,19 +77,20 @@ internal sealed class DeletionPlan
         if (Spared > 0)
         {
             invocation.Console.Note($"Sparing {Plural.Of(Spared, "match", "matches")}: "
-                + "ephemeral or unreadable znodes, or parents of znodes that stay.");
+                + "ephemeral or unreadable znodes, parents of znodes that stay, or with --older, "
+                + "parents whose children may have changed since that time.");
         }
 
-        // Children do not change their parent's mtime, so a busy queue looks old while it is empty.
-        if (_emptied > 0)
+        if (_childChanges.Count > 0)
         {
             invocation.Console.Note(
-                $"This includes {Plural.Of(_emptied, "empty znode")} that had children, such as {_firstEmptied}. "
-                + "Such a znode may be a queue or a lock in use, whose sequence numbers would restart at 0.");
+                $"This includes {Plural.Of(_childChanges.Count, "znode")} whose children come and go, such as "
+                + $"{_childChanges.Keys.First()}. Such a znode may be a queue or a lock in use, which would stop "
+                + "working. Add --older to spare those.");
         }
 
         if (Deletes.Count > 0)
-            invocation.Confirm($"Delete {Plural.Of(Deletes.Count, "znode")} below {_root}?");
+            invocation.Confirm($"Delete {Plural.Of(Deletes.Count, "znode")} below {Root}?");
     }
 
     // A znode is decided when the walk leaves it, because only then is it known whether a descendant stays.
@@ -98,10 +114,26 @@ internal sealed class DeletionPlan
     private void Add(Visited znode)
     {
         Deletes.Add(PlannedDelete.Of(znode.Path, znode.Stat));
-        if (znode.Stat is not { NumChildren: 0, Cversion: not 0 })
-            return;
-        _emptied++;
-        _firstEmptied ??= znode.Path;
+
+        // If no child was ever deleted, the children themselves show whether the znode is in use.
+        if (znode.Stat.Cversion != znode.Stat.NumChildren)
+            _childChanges[znode.Path] = znode.Stat.Pzxid;
+    }
+
+    // Children do not change their parent's mtime, so a busy queue looks old. Their last change has only a zxid, and no
+    // time. It is known to be old only if an old znode was modified no earlier.
+    private void SpareParentsInUse()
+    {
+        var staying = _childChanges.Where(each => each.Value > _lastOld).Select(each => each.Key).ToHashSet();
+        _childChanges.Clear();
+        foreach (var path in staying.ToList())
+        {
+            var parent = ZnodeCopy.ParentOf(path);
+            while (parent.Length > Root.Length && staying.Add(parent))
+                parent = ZnodeCopy.ParentOf(parent);
+        }
+
+        Spared += Deletes.RemoveAll(planned => staying.Contains(planned.Path));
     }
 
     private sealed record OpenZnode(Visited Znode, bool IsMatch)

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text.RegularExpressions;
 
 namespace Quoll.Cli.Shell;
@@ -63,7 +62,8 @@ internal sealed class FindCommand(ShellContext shell)
             throw new UsageException("--delete needs a condition: --name, --larger, --older or --newer.");
         if (invocation.Get(_larger) < 0)
             throw new UsageException("--larger cannot be negative with --delete: every znode would match.");
-        var plan = await DeletionPlan.MakeAsync(invocation, invocation.Get(_path), ConditionOf(invocation));
+        var oldBefore = MillisecondsBefore(invocation.Get(_older));
+        var plan = await DeletionPlan.MakeAsync(invocation, invocation.Get(_path), ConditionOf(invocation), oldBefore);
         plan.Confirm(invocation);
         await new CheckedDeletion(invocation, await invocation.ConnectAsync()).RunAsync(plan);
 
@@ -72,8 +72,13 @@ internal sealed class FindCommand(ShellContext shell)
 
     private Func<Visited, bool> ConditionOf(Invocation invocation)
     {
-        var pattern = invocation.Get(_name) is { } glob ? ToPattern(glob) : null;
-        var session = invocation.Get(_owner) is { } text ? ToSession(text) : null;
+        var pattern = invocation.Get(_name) is { } glob ? ToPattern(invocation, glob) : null;
+        long? session = invocation.Get(_owner) switch
+        {
+            null => null,
+            "any" => 0,
+            var text => SessionId.Parse(_owner.Name, text, invocation.Console.Note),
+        };
         long? bytes = invocation.Parsed.GetResult(_larger) is null ? null : invocation.Get(_larger);
         var (max, least) = (MillisecondsBefore(invocation.Get(_older)), MillisecondsBefore(invocation.Get(_newer)));
         var needsStat = (bytes ?? max ?? least ?? session) is not null;
@@ -90,19 +95,13 @@ internal sealed class FindCommand(ShellContext shell)
         };
     }
 
-    private static Regex ToPattern(string glob)
+    private static Regex ToPattern(Invocation invocation, string glob)
     {
+        if (glob.Contains('[', StringComparison.Ordinal))
+            invocation.Console.Note("Warning: in --name, a bracket stands for itself. Only * and ? are wildcards.");
         var pattern = Regex.Escape(glob)
             .Replace(@"\*", ".*", StringComparison.Ordinal).Replace(@"\?", ".", StringComparison.Ordinal);
         return new Regex($"^{pattern}$", RegexOptions.CultureInvariant | RegexOptions.NonBacktracking);
-    }
-
-    private static long? ToSession(string text)
-    {
-        var digits = text.AsSpan(text.StartsWith("0x", StringComparison.Ordinal) ? 2 : 0);
-        return text == "any" ? 0
-            : long.TryParse(digits, NumberStyles.HexNumber, null, out var id) ? id
-            : throw new UsageException($"--owner {text}: expected a session such as 0x1000a2b3c4d0001, or any.");
     }
 
     private static long? MillisecondsBefore(TimeSpan? time) =>

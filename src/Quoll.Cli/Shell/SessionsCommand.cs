@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using Quoll.Cli.Members;
 using Quoll.Tools.Survey;
 
@@ -24,15 +23,9 @@ internal static class SessionsCommand
         return shell.Define("sessions", help, RunAsync, all, end);
 
         Task RunAsync(Invocation invocation) => invocation.Get(end) is { } session
-            ? new SessionEnding(invocation, ToId(session)).RunAsync()
+            ? new SessionEnding(invocation, SessionId.Parse(end.Name, session, invocation.Console.Note)).RunAsync()
             : ListAsync(invocation, invocation.Get(all));
     }
-
-    // Without its prefix, a decimal id could name another session.
-    private static long ToId(string text) => text is ['0', 'x', .. var digits]
-        && long.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var id)
-            ? id
-            : throw new UsageException($"--end {text}: expected a session such as 0x1000a2b3c4d0001.");
 
     private static async Task ListAsync(Invocation invocation, bool wantsAll)
     {

@@ -139,10 +139,11 @@ internal static class WriteCommands
         if (!FollowsDoubleDash(invocation.Parsed, data))
             return true;
         var isNullDevice = FileIdentity.OfDescriptor(0) is { } input && input == FileIdentity.Of("/dev/null");
-        if (isNullDevice || !Console.IsInputRedirected)
-            return false;
-        invocation.Console.Note("Warning: the data - stands for standard input. To store a dash, add < /dev/null.");
-        return true;
+        var hasInput = !isNullDevice && Console.IsInputRedirected;
+        invocation.Console.Note(hasInput
+            ? "Warning: the data - stands for standard input. To store a dash, add < /dev/null."
+            : "Warning: the data is a dash, because there is no pipe or file to read as standard input.");
+        return hasInput;
     }
 
     private static bool FollowsDoubleDash(ParseResult parsed, Argument<string?> data) =>

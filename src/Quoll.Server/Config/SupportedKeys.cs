@@ -376,7 +376,8 @@ internal static class SupportedKeys
         Int("znode.container.checkIntervalMs", "60000", 1, (c, v) =>
             c with { Peer = c.Peer with { ContainerCheckInterval = v } })
             .From(FlagOnly)
-            .Means("How often the server looks for empty containers and expired TTL znodes."),
+            .Means("How often the server looks for empty containers and expired TTL znodes. An idle server looks at "
+                + "most every 500 ms."),
         Int("znode.container.maxPerMinute", "10000", 1, (c, v) =>
             c with { Peer = c.Peer with { ContainerMaxPerMinute = v } })
             .From(FlagOnly)

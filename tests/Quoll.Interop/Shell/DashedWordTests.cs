@@ -47,7 +47,7 @@ public sealed class DashedWordTests
             (@"quoll set /v -- $(printf 'caf\351')", 2, "--bytes hex", "-server"),
             ("printf input | quoll put -- /v -", 0, "To store a dash", "input"),
             ("true | quoll put /v -- -", 2, "The data is missing", "input"),
-            ("quoll put /v -- - < /dev/null", 0, "", "-"),
+            ("quoll put /v -- - < /dev/null", 0, "the data is a dash", "-"),
             ("printf piped | quoll set /v - --", 0, "", "piped"),
             ("quoll --zkcli set /v -- -x surplus", 0, "", "-x"),
             ("quoll set -s/v a\uFFFDb", 0, "", "a\uFFFDb"),

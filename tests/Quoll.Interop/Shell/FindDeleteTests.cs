@@ -236,22 +236,22 @@ public sealed class FindDeleteTests(RecipeServers servers) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_question_has_the_count_and_warns_of_empty_znodes_that_had_children()
+    public async Task The_question_has_the_count_and_warns_of_znodes_whose_children_come_and_go()
     {
         await OpenAsync(ServerKind.Quoll, "/t/leaf", "/t/parent/leaf", "/t/queue/task");
         await _client.DeleteAsync("/t/queue/task");
-        string[] words = ["find", "/t", "--older", "0s", "--delete"];
+        string[] words = ["find", "/t", "--name", "*", "--delete"];
 
         var (code, printed) = await new QuollShell(_direct.Address).RunAsync(words);
         Assert.Equal(2, code);
-        Assert.StartsWith("This includes 1 empty znode that had children, such as /t/queue.", printed[0]);
+        Assert.StartsWith("This includes 1 znode whose children come and go, such as /t/queue.", printed[0]);
         Assert.StartsWith("Delete 4 znodes below /t? Cannot prompt", printed[1]);
 
         using var terminal = new Terminal(100, 30, ServerCommand.QuollProgram, "shell", "--server", _direct.Address);
         await terminal.UntilEndsWithAsync("]");
         await AnswerAsync("n", "Nothing was done.");
         Assert.Equal(4, (await RemainingAsync()).Length);
-        await AnswerAsync("y", "Deleted 4 znodes.");
+        await AnswerAsync("y", "/t");
         Assert.Empty(await RemainingAsync());
 
         async Task AnswerAsync(string answer, string result)

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Quoll.Client;
+using Quoll.Interop.Admin;
 using Quoll.Interop.Ensembles;
 using Quoll.Interop.Security;
 using Quoll.Interop.Servers;
@@ -35,6 +36,31 @@ public sealed class SessionEndingTests
         await ensemble[3].UntilSaidAsync($"ending session {id} at the request of super at 127.0.0.1");
     }
 
+    [Theory, Trait("server", "Quoll")]
+    [InlineData("shell"), InlineData("console")]
+    public async Task The_log_the_audit_log_and_the_events_name_the_caller(string tool)
+    {
+        var port = LoopbackPorts.Free();
+        await using var server = await ServerProcess.StartAsync(
+            ServerKind.Quoll, "audit.enable=true", "admin.enableServer=true", $"admin.serverPort={port}",
+            "admin.console=write");
+        using var api = new ApiPort(port) { User = $"digest super:{ServerProcess.SuperPassword}" };
+        using var holder = await HoldAsync(server);
+        var id = $"0x{holder.SessionId:x}";
+
+        await (tool == "shell"
+            ? (Task)new QuollShell(server.Address).DoAsync(EndOf(holder))
+            : api.SendAsync(HttpMethod.Delete, $"sessions/{id}", null));
+
+        var named = $"session {id} at the request of super at 127.0.0.1";
+        await server.UntilSaidAsync($"ending {named}");
+        var events = await api.SendTextAsync(HttpMethod.Get, "events", null);
+        Assert.Contains($"ended {named}", events, StringComparison.Ordinal);
+        await server.StopAsync();
+        var audited = await File.ReadAllTextAsync($"{server.DataDirectory}/audit.log", Stop);
+        Assert.Matches($"session={id}\tuser=[^\t]*super[^\t]*\tip=127.0.0.1\toperation=endSession", audited);
+    }
+
     [Fact, Trait("server", "Quoll")]
     public async Task The_prompt_ends_a_disconnected_session_with_the_login_of_addauth()
     {
@@ -43,10 +69,11 @@ public sealed class SessionEndingTests
         var holder = await HoldAsync(server);
         holder.Dispose();
         var id = $"0x{holder.SessionId:x}";
-        await AssertFailsAsync(shell, 2, "expected a session such as 0x", "sessions", "--end", id[2..], "--yes");
+        await AssertFailsAsync(shell, 2, "expected a session such as 0x", "sessions", "--end", $"{id}L", "--yes");
 
         var printed = await shell.ScriptAsync(
-            $"addauth digest super:{ServerProcess.SuperPassword}", $"sessions --end {id} --yes -o json", "ls /");
+            $"addauth digest super:{ServerProcess.SuperPassword}", $"sessions --end {holder.SessionId} --yes -o json",
+            "ls /");
 
         Assert.Equal(id, JsonElement.Parse(printed[^2]).GetProperty("session").GetString());
         Assert.Equal("[zookeeper]", printed[^1]);

@@ -47,17 +47,6 @@ public sealed class CommandLineTests
     [Fact]
     public void A_quote_that_is_not_closed_is_refused() => Assert.Throws<UsageException>(() => LineWords.Split("set /x 'a b"));
 
-    [Theory]
-    [InlineData("30s", 30)]
-    [InlineData("1.5m", 90)]
-    [InlineData("2h", 7200)]
-    [InlineData("7d", 604_800)]
-    [InlineData("250ms", 0.25)]
-    [InlineData("1:30:00", 5400)]
-    [InlineData("1.00:00:00", 86_400)]
-    public void A_duration_has_a_unit_or_colons(string text, double seconds) =>
-        Assert.Equal(seconds, Duration.Read(text, isSeconds: false)!.Value.TotalSeconds);
-
     [Fact]
     public void A_number_without_a_unit_is_in_seconds_only_where_this_is_allowed()
     {

@@ -22,6 +22,13 @@ public sealed class MemberListFileTests
         Assert.Equal([First, Second], Parse($"\uFEFF{First}\n{text}"));
 
     [Fact]
+    public void The_stat_that_config_prints_is_ignored()
+    {
+        Assert.Equal([First], Parse($"{First}\ncZxid = 0x0\nmtime = Mon Jan 04 10:27:16 UTC 2027\ncversion = 0"));
+        Assert.Empty(_warnings);
+    }
+
+    [Fact]
     public void A_file_in_UTF16_is_read() =>
         Assert.Equal([First], MemberListFile.Parse("f", Encoding.Unicode.GetBytes($"\uFEFF{First}"), _warnings.Add));
 
