@@ -426,7 +426,9 @@ internal sealed class RoleChanges : ILearnerHost
             _masters?.OnServiceEnded();
         if (_isStopRequested)
             _replica.Service.Dismissals.CloseWithoutRole();
-        _replica.Service.Hold.OnRoleEnded(_options.KeepsConnections);
+
+        // A server takes no new role before its log is synced, so its clients would wait in vain.
+        _replica.Service.Hold.OnRoleEnded(_options.KeepsConnections && Learner?.DiskHangs != true);
         _outbox.Peers.Stats.OnUnavailable(_now);
         foreach (var learner in IsHandingOver ? [] : Master?.Learners ?? [])
             learner.Close(_outbox.Peers);

@@ -18,7 +18,7 @@ internal sealed class Learner
     private readonly ConnectAttempts _attempts;
     private readonly ReceivedHistory _received;
     private readonly MemberChanges _changes;
-    private readonly ObserverDiskWatch _diskWatch;
+    private readonly LearnerDiskWatch _diskWatch;
     private PingAnswers? _pings;
     private LeaseLink? _leaseLink;
     private MemberFeatures? _features;
@@ -37,7 +37,7 @@ internal sealed class Learner
         _attempts = new ConnectAttempts(now + ensemble.SyncTime);
         _received = new ReceivedHistory(ensemble);
         _changes = new MemberChanges(ensemble, master);
-        _diskWatch = new ObserverDiskWatch(ensemble);
+        _diskWatch = new LearnerDiskWatch(ensemble);
         Watch = new LeaderWatch(ensemble, master.Server, now);
         Connect();
     }
@@ -256,6 +256,9 @@ internal sealed class Learner
             _ensemble.Peers.Close(_leaseLink.Link);
     }
 
+    /// <inheritdoc cref="LearnerDiskWatch.Hangs"/>
+    public bool DiskHangs => _diskWatch.Hangs;
+
     /// <summary>Tells the master the features of this server, or of one of its observers.</summary>
     public void Report(FeaturesRow server) =>
         _ensemble.Peers.Send(Link, PacketType.Features, default, MemberFeatures.Encode(server));
@@ -276,7 +279,7 @@ internal sealed class Learner
             _ensemble.Peers.Send(Link, PacketType.Ping, Proposals.Committed, sessions);
         if (Lease is { } lease && _leaseLink?.WhyLeave(_now, lease) is { } why)
             End(_leaseLink.Link.Closed ? EndCause.Disconnected : EndCause.Silence, why);
-        else if (_changes.Observes && _diskWatch.WhyLeave(Proposals) is { } stalled)
+        else if (_diskWatch.WhyLeave(Proposals) is { } stalled && _changes.Observes)
             End(EndCause.Disk, stalled);
     }
 

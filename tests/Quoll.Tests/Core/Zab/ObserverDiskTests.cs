@@ -38,6 +38,24 @@ public sealed class ObserverDiskTests
         Assert.Contains("/released", ensemble.AssertSame());
     }
 
+    [Theory]
+    [InlineData(1), InlineData(Observer)]
+    public void A_learner_that_leaves_with_a_hung_disk_keeps_no_client_for_the_election(long server)
+    {
+        using var ensemble = KeepingEnsemble.Serves(options => options with { WaitsForOwnDisk = false });
+        var client = ensemble.Client(server);
+        ensemble.HangDisk(server);
+        ensemble.Write(3, "/committed");
+
+        for (var waited = 0; waited < 2 * SyncTime && ensemble[server].Peer.Serves; waited += 100)
+        {
+            Assert.Equal(ErrorCode.Ok, ensemble.Ask(client, Ask.Exists("/committed")));
+            ensemble.Run(100);
+        }
+
+        Assert.True(client.IsClosed && !ensemble[server].Peer.Serves);
+    }
+
     [Fact]
     public void It_leaves_an_Apache_leader_too()
     {

@@ -5,10 +5,16 @@ namespace Quoll.Core.Zab;
 /// observer acknowledges nothing. Its clients would stay and get no event, so one that waits for a lock would block all
 /// behind it. Times are those of <see cref="Ensemble.Awake"/>.
 /// </summary>
-internal sealed class ObserverDiskWatch(Ensemble ensemble)
+internal sealed class LearnerDiskWatch(Ensemble ensemble)
 {
     private Instant _keptUpAt;
     private Instant _othersCouldWriteAt;
+
+    /// <summary>
+    /// True if committed transactions have waited for half of <c>syncLimit</c>. The leader drops a follower after all
+    /// of it, by its own clock.
+    /// </summary>
+    public bool Hangs => ensemble.DiskHasFreeSpace && ensemble.Awake - _keptUpAt >= ensemble.SyncTime / 2;
 
     /// <summary>The disk has synced something, or nothing was waiting for it.</summary>
     public void OnProgress() => _keptUpAt = ensemble.Awake;
