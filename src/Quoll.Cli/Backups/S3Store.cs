@@ -37,9 +37,9 @@ internal sealed class S3Store : IBackupStore
         var endpoint = Variable("AWS_ENDPOINT_URL_S3") ?? Variable("AWS_ENDPOINT_URL");
         if (endpoint is not null && !(Uri.TryCreate(endpoint, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https"))
             throw new ArgumentException($"The endpoint {endpoint} (AWS_ENDPOINT_URL) must begin with https:// or http://.");
-        var style = Variable("AWS_S3_FORCE_PATH_STYLE") ?? "true";
-        if (!bool.TryParse(style, out var forcesPath))
-            throw new ArgumentException($"AWS_S3_FORCE_PATH_STYLE={style}: expected true or false.");
+
+        // Other programs read this variable, too, and take such values as 1 and yes.
+        var forcesPath = Variable("AWS_S3_FORCE_PATH_STYLE")?.Trim().ToUpperInvariant() is not ("FALSE" or "0");
         _client = new(() => Connect(endpoint, forcesPath));
     }
 
@@ -145,8 +145,11 @@ internal sealed class S3Store : IBackupStore
 
     private async Task UploadAsync(AmazonS3Client client, string name, Stream file, CancellationToken stop)
     {
-        var hasSum = client.Config.RequestChecksumCalculation != RequestChecksumCalculation.WHEN_REQUIRED;
-        var sum = hasSum ? Convert.ToBase64String(await SHA256.HashDataAsync(file, stop)) : null;
+        // Object Lock demands some checksum. Amazon's directory buckets refuse MD5, and some other stores all others.
+        var usesMd5 = client.Config.ServiceURL is not null
+            && client.Config.RequestChecksumCalculation == RequestChecksumCalculation.WHEN_REQUIRED;
+        var sum = Convert.ToBase64String(await CryptographicOperations.HashDataAsync(
+            usesMd5 ? HashAlgorithmName.MD5 : HashAlgorithmName.SHA256, file, stop));
         file.Position = 0;
         using var limit = Limit(stop);
         var request = new PutObjectRequest
@@ -155,7 +158,8 @@ internal sealed class S3Store : IBackupStore
             Key = _prefix + name,
             InputStream = file,
             AutoCloseStream = false,
-            ChecksumSHA256 = sum,
+            ChecksumSHA256 = usesMd5 ? null : sum,
+            MD5Digest = usesMd5 ? sum : null,
 
             // Not all stores read a checksum that follows the content.
             UseChunkEncoding = false,

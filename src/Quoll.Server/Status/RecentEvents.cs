@@ -52,8 +52,9 @@ internal sealed class RecentEvents
             NoticeKind.DiskHasRoom => ("ok", "has free space on its disk again"),
             _ => default((string, string?)),
         };
+        var isVaried = notice.Kind is NoticeKind.TimePassedUnseen or NoticeKind.SessionEndRequested;
         if (text is not null)
-            Add(notice.Kind == NoticeKind.TimePassedUnseen ? "pause" : text, new EventAnswer(now, weight, text));
+            Add(isVaried ? $"{notice.Kind}" : text, new EventAnswer(now, weight, text));
     }
 
     public void AddStart(long now) => Add("start", new EventAnswer(now, "ok", "started"));

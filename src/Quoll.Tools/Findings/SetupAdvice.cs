@@ -39,8 +39,9 @@ internal static class SetupAdvice
             yield return Finding.Warn(
                 "Anybody may change the ACL of /, and the admin port is not limited to loopback. So any client can "
                 + "make itself an owner of /, and download or restore a snapshot with the data of all znodes.",
-                "Remove the permission a, as with: quoll setAcl / world:anyone:cdrw. Only the superuser can change "
-                + "that ACL afterwards, so create one first: see docs/operate/security.md.");
+                "Take the permission a from everybody, and keep the rest that 'quoll getAcl /' shows. For the default "
+                + "ACL, run: quoll setAcl / world:anyone:cdrw. Only a superuser can undo that, so create one first: "
+                + "see docs/operate/security.md.");
         }
     }
 

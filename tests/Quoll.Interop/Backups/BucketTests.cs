@@ -92,6 +92,7 @@ public sealed class BucketTests
     // The imitation is the command's HTTP proxy, so that its host names need no DNS.
     [Theory]
     [InlineData(null, null, "store.test/backups/", true)]
+    [InlineData("1", "when_supported", "store.test/backups/", true)]
     [InlineData("false", "when_required", "backups.store.test/", false)]
     public async Task Variables_put_the_bucket_into_the_host_name_and_leave_the_checksum_out(
         string? forcesPath, string? calculation, string address, bool hasChecksum)
@@ -118,6 +119,7 @@ public sealed class BucketTests
         var upload = await ReadHeadAsync();
         Assert.StartsWith($"PUT http://{address}zk/", upload, StringComparison.Ordinal);
         Assert.Equal(hasChecksum, upload.Contains("checksum", StringComparison.OrdinalIgnoreCase));
+        Assert.Equal(!hasChecksum, upload.Contains("Content-MD5", StringComparison.Ordinal));
 
         async Task<string> ReadHeadAsync()
         {
