@@ -8,7 +8,7 @@ namespace Quoll.Jobs;
 /// <summary>Shows, pauses, resumes and starts a scheduled job, from any process.</summary>
 public sealed class JobControl
 {
-    /// <summary>The only copy of a job stays out of the election for ten seconds after a failure.</summary>
+    /// <summary>The only instance of a job stays out of the election for ten seconds after a failure.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
 
     private static readonly CreateOptions OfRequest =
@@ -82,7 +82,7 @@ public sealed class JobControl
         }
 
         throw new TimeoutException(
-            $"No copy of {_path} has taken the request, so nothing was started. The job may have no copy that can "
+            $"No instance of {_path} has taken the request, so nothing was started. The job may have none that can "
             + "lead, or its leader runs version 0.2.1724, which takes no requests.");
     }
 

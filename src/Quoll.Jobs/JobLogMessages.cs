@@ -56,7 +56,7 @@ internal static partial class JobLogMessages
 
     [LoggerMessage(14, LogLevel.Warning,
         "The record of job {Path} was deleted, and its leader restores it with the default ACL. To retire a job, first "
-        + "stop its copies")]
+        + "stop its instances")]
     public static partial void RecordDeleted(this ILogger logger, string path);
 
     [LoggerMessage(15, LogLevel.Error,

@@ -8,7 +8,7 @@ namespace Quoll.Jobs;
 /// <summary>
 /// One copy of a scheduled job, in an application or in the shell. It stands for election until it is stopped, and
 /// runs a <see cref="JobTerm"/> whenever it leads. All its timers use the client's <see cref="TimeProvider"/>. Its log
-/// must not block, or the leader would keep the job from all other copies.
+/// must not block, or the leader would keep the job from all other instances.
 /// </summary>
 internal sealed class JobRunner(ZooKeeperClient client, JobPlan plan, JobWork work, ILogger logger)
 {

@@ -52,8 +52,8 @@ internal sealed class CronActions
             invocation.Console.Note($"The run for {run.Due:u} continues ({run.By}).");
             if (run.FailuresBefore is null)
             {
-                invocation.Console.Note("Warning: its copy runs version 0.2.1724, which cannot store an outcome during "
-                    + "a pause. The run will count as interrupted, and spare attempts will repeat it later.");
+                invocation.Console.Note("Warning: its instance runs version 0.2.1724, which cannot store an outcome "
+                    + "during a pause. The run will count as interrupted, and spare attempts will repeat it later.");
             }
         }
 

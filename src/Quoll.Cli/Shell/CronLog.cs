@@ -7,7 +7,7 @@ namespace Quoll.Cli.Shell;
 
 /// <summary>
 /// The log of <c>cron</c>. It goes to standard error, because standard output belongs to the job. No caller waits for
-/// it, because a leader behind a stalled pipe would keep the job from all other copies.
+/// it, because a leader behind a stalled pipe would keep the job from all other instances.
 /// </summary>
 internal sealed class CronLog(ShellConsole console) : ILogger
 {

@@ -37,7 +37,7 @@ public sealed class ReleasedCopyTests
         using var old = StartOld(scene, "@every_second", "echo begun; read line");
         await old.ExpectAsync("begun");
 
-        Assert.Matches("^0 .*Warning: its copy runs version", await ActAsync(scene, "--pause"));
+        Assert.Matches("^0 .*Warning: its instance runs version", await ActAsync(scene, "--pause"));
         var paused = (await scene.Client.GetAsync(RecordPath)).Stat;
         old.Send("finish");
         await UntilLoggedAsync(old, "quoll-job/1-paused");
