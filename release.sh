@@ -11,6 +11,45 @@ Usage:
 
 It first runs "./test.sh full", unless that has passed on this commit in this checkout.
 A release needs Debian 12 on x64, root rights, the .NET SDK, and micromamba. It installs missing Debian packages.
+
+It builds in a temporary clone of the checkout's file:// URL, and links the program for amd64 and arm64 against glibc
+2.28. The libraries are tried in a second clone, where the built packages replace their sources.
+
+The files and their trials, which also check each file's version:
+  quoll-VERSION-linux-amd64.tar.gz
+      With glibc 2.28 and OpenSSL 1.1.1, the program runs single servers, backups, and an ensemble from quoll init
+      that loses its leader. That C library has each function that Quoll imports. Under systemd, the archive is
+      installed, upgraded from one that has the last release's program, and removed, and follows the checklist.
+  quoll-VERSION-linux-arm64.tar.gz
+      The same program trials under qemu, with glibc 2.28 and OpenSSL 3. Its other files are compared with those for
+      amd64.
+  Quoll.Tool.VERSION.nupkg
+      After dotnet tool install, it serves a client, before and after a restart.
+  the other Quoll.*.nupkg
+      A new user's program, the lock provider and the integrations' samples use real servers. A program runs on .NET
+      8, 9 and 10. A service also builds and runs with the commit as a git submodule.
+  quoll_VERSION_amd64.deb
+      Under systemd, it is installed, serves, makes a backup, upgrades the last release, takes over from Debian's
+      ZooKeeper, and is purged.
+  quoll_VERSION_arm64.deb
+      It has the archive's program. Its other files are compared with those for amd64.
+  quoll-VERSION-amd64.oci.tar, compose.yaml
+      Podman loads the image, and runs single servers and ensembles, also without privileges. It builds another image
+      from it.
+  quoll-VERSION-arm64.oci.tar
+      Under qemu, its program serves a client with the image's libraries.
+  quoll-VERSION.oci.tar
+      It contains exactly those two images, and a registry serves the right one for each processor.
+  quoll-VERSION.tgz
+      Helm installs and upgrades the chart with that image, on Kubernetes' real control plane.
+  SHA256SUMS
+      The checksums. Nothing is signed.
+  DEPENDENCIES.md
+      The dependencies with their licences, from the native compiler's inputs, NuGet's metadata, the console's lock file
+      and the image's Debian packages.
+  NOTICES.txt
+      The notices of the works that the program contains. The build writes it beside the program, and the archive, the
+      package and the image include it.
 END
 }
 
