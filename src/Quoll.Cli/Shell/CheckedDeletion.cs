@@ -225,10 +225,11 @@ internal sealed class CheckedDeletion(Invocation invocation, ZooKeeperClient cli
 
         if (deleted > 0)
         {
-            invocation.Console.Note("To undo this, run the following on a server, with its zoo.cfg. It also restores "
-                + "the znodes of this subtree that other clients have deleted since.\n"
+            invocation.Console.Note("To undo this, run the following on a server, with its zoo.cfg and your options "
+                + "for login and TLS. It also restores what other clients have deleted in this subtree since.\n"
                 + $"  quoll restore /etc/quoll/zoo.cfg --at 0x{_before:x} "
-                + $"--subtree {ShellQuote.Quote(Paths.Join(client.Root, plan.Root))}");
+                + $"--subtree {ShellQuote.Quote(Paths.Join(client.Root, plan.Root))} "
+                + $"--server {ShellQuote.Quote(client.Options.ConnectionString.Split('/')[0])}");
         }
     }
 }

@@ -85,8 +85,8 @@ internal sealed class DeletionPlan
         {
             invocation.Console.Note(
                 $"This includes {Plural.Of(_childChanges.Count, "znode")} whose children come and go, such as "
-                + $"{_childChanges.Keys.First()}. Such a znode may be a queue or a lock in use, which would stop "
-                + "working. Add --older to spare those.");
+                + $"{_childChanges.Keys.First()}. Such a znode may be a queue or a lock that a running client will "
+                + "use again. That client would then fail, or lose items.");
         }
 
         if (Deletes.Count > 0)
@@ -125,7 +125,6 @@ internal sealed class DeletionPlan
     private void SpareParentsInUse()
     {
         var staying = _childChanges.Where(each => each.Value > _lastOld).Select(each => each.Key).ToHashSet();
-        _childChanges.Clear();
         foreach (var path in staying.ToList())
         {
             var parent = ZnodeCopy.ParentOf(path);
@@ -133,6 +132,8 @@ internal sealed class DeletionPlan
                 parent = ZnodeCopy.ParentOf(parent);
         }
 
+        foreach (var path in staying)
+            _childChanges.Remove(path);
         Spared += Deletes.RemoveAll(planned => staying.Contains(planned.Path));
     }
 

@@ -247,11 +247,11 @@ public sealed class FindDeleteTests(RecipeServers servers) : IAsyncDisposable
         Assert.StartsWith("This includes 1 znode whose children come and go, such as /t/queue.", printed[0]);
         Assert.StartsWith("Delete 4 znodes below /t? Cannot prompt", printed[1]);
 
-        using var terminal = new Terminal(100, 30, ServerCommand.QuollProgram, "shell", "--server", _direct.Address);
+        using var terminal = new Terminal(200, 30, ServerCommand.QuollProgram, "shell", "--server", _direct.Address);
         await terminal.UntilEndsWithAsync("]");
         await AnswerAsync("n", "Nothing was done.");
         Assert.Equal(4, (await RemainingAsync()).Length);
-        await AnswerAsync("y", "/t");
+        await AnswerAsync("y", $"--server {_direct.Address.Split('/')[0]}");
         Assert.Empty(await RemainingAsync());
 
         async Task AnswerAsync(string answer, string result)

@@ -27,10 +27,10 @@ public sealed class FindOlderTests
         await client.PutAsync("/curator/task", "done");
         await CarryAsync("second");
 
-        Assert.Equal("Deleted 2 znodes.\n", await CleanUpAsync(server.Address));
+        Assert.Equal("Deleted 2 znodes.\n", (await CleanUpAsync(server.Address)).Output);
 
         await CarryAsync("third");
-        Assert.Equal("Deleted 0 znodes.\n", await CleanUpAsync(server.Address));
+        Assert.Equal("Deleted 0 znodes.\n", (await CleanUpAsync(server.Address)).Output);
         await CarryAsync("fourth");
 
         async Task CarryAsync(string item)
@@ -56,8 +56,10 @@ public sealed class FindOlderTests
             await client.CommitAsync(new Transaction().Create($"{parent}/child").Delete($"{parent}/child"));
         }
 
-        Assert.Equal("Deleted 3 znodes.\n", await CleanUpAsync(server.Address));
+        var (output, errors) = await CleanUpAsync(server.Address);
 
+        Assert.Equal("Deleted 3 znodes.\n", output);
+        Assert.Contains("This includes 2 znodes whose children come and go", errors, StringComparison.Ordinal);
         Assert.Equal(["busy", "leaked3", "zookeeper"], (await client.GetChildrenAsync("/")).Names.Order());
         Assert.Empty((await client.GetChildrenAsync("/busy/queue")).Names);
     }
@@ -94,16 +96,15 @@ public sealed class FindOlderTests
         Assert.Null(await client.ExistsAsync("/app/my tasks/a"));
         var undo = Regex.Match(string.Join('\n', printed), "(?m)^  quoll (restore .*)").Groups[1].Value;
         undo = undo.Replace("/etc/quoll/zoo.cfg", server.ConfigFile, StringComparison.Ordinal);
-        using var restore = ClientProgram.Start(
-            "/bin/sh", "-c", $"$0 {undo} --yes --server $1", ServerCommand.QuollProgram, server.Address);
+        using var restore = ClientProgram.Start("/bin/sh", "-c", $"$0 {undo} --yes", ServerCommand.QuollProgram);
         await restore.FinishAsync();
         Assert.Equal("kept"u8.ToArray(), (await client.GetAsync("/app/my tasks/a/b")).Data);
     }
 
-    private static async Task<string> CleanUpAsync(string address)
+    private static async Task<(string Output, string Errors)> CleanUpAsync(string address)
     {
         await UntilLaterAsync(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-        return (await new InProcessShell(address).DoAsync("find / --older 0s --delete")).Output;
+        return await new InProcessShell(address).DoAsync("find / --older 0s --delete");
     }
 
     private static Task UntilLaterAsync(long mtime) => Deadline.UntilAsync(
