@@ -23,7 +23,9 @@ END
   quoll cron /jobs/report | shows succeeded
 
   run --pause
-  run '/jobs/report > /dev/null'
+  local alert
+  alert=$(take '/jobs/report > /dev/null')
+  as_shown "$alert" bash "$alert"
   quoll cron /jobs/report --pause
-  { fails bash "$block" 2>&1; } | shows 'The job is paused'
+  { fails bash "$alert" 2>&1; } | shows 'The job is paused'
 }
