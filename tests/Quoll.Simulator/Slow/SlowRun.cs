@@ -278,17 +278,16 @@ public sealed class SlowRun
             server.Disk.Capacity = 0;
         leader.Lanes.SyncTime = 50_000;
         _world.WriteBulk(_simulation.AnyOf([20_000, 60_000, 200_000]));
-        var voters = FollowersOf(leader).Append(leader).ToList();
-        for (var left = _simulation.Random.Next(SyncTime, 3 * SyncTime); left > 0; left -= 500)
-        {
-            _world.RunUndisturbed(Math.Min(left, 500));
+        var observers = Servers.Except(FollowersOf(leader).Append(leader)).ToList();
+        var commits = _simulation.Ledger.Committed.Count;
+        _world.RunUndisturbed(_simulation.Random.Next(SyncTime, 3 * SyncTime), until: IsObserverLeftBehind);
 
-            // The voters' logs may have much space reserved. An observer that is full long before them rightly leaves.
-            var longAgo = _simulation.Now - (SyncTime * 500L);
-            if (voters.TrueForAll(voter => voter.Lanes.StuckSince is not null))
-                continue;
-            foreach (var observer in Servers.Except(voters).Where(server => server.Lanes.StuckSince < longAgo))
-                observer.Disk.Capacity = long.MaxValue;
+        // Voters can still commit into the space that their logs have reserved. A full observer then rightly leaves.
+        bool IsObserverLeftBehind()
+        {
+            (var before, commits) = (commits, _simulation.Ledger.Committed.Count);
+            var longAgo = _simulation.Now - (SyncTime * 900L);
+            return commits > before && observers.Exists(observer => observer.Lanes.StuckSince < longAgo);
         }
     }
 

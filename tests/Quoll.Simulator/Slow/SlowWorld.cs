@@ -120,12 +120,14 @@ internal sealed class SlowWorld
     }
 
     /// <summary>Lets time pass in which no role may end, no connection may close, and no read may wait.</summary>
-    public void RunUndisturbed(int milliseconds)
+    public void RunUndisturbed(int milliseconds, Func<bool>? until = null)
     {
         var tenures = Servers.Sum(server => server.Tenure);
         for (var passed = 0; passed < milliseconds && _simulation.Violations.Count == 0; passed += 50)
         {
             _simulation.Run(50);
+            if (until?.Invoke() == true)
+                return;
             Require(Servers.Sum(server => server.Tenure) == tenures, "a role ends, although no server is silent");
             if (Readers.Find(IsDisturbed) is { } reader)
                 Require(false, $"{reader} is disconnected or waits for a read, although no server is silent");

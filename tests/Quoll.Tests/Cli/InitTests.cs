@@ -378,6 +378,7 @@ public sealed class InitTests : IDisposable
 
         Assert.All(Files("client.cfg"), file =>
             Assert.Equal(isFixed, File.ReadLines(file).Contains("zookeeper.server.principal=zookeeper/zookeeper")));
+        Assert.DoesNotContain("Kept", Run(0, "--renew"), StringComparison.Ordinal);
         File.WriteAllText(At("jaas.conf"), """
             Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="bob" password="his"; };
             """);
@@ -385,7 +386,6 @@ public sealed class InitTests : IDisposable
         var configuration = ClientConfiguration.Read(At("clients/app/client.cfg"));
         Assert.NotNull(configuration.Tls);
         Assert.NotNull(configuration.Login);
-        Assert.DoesNotContain("Kept", Run(0, "--renew"), StringComparison.Ordinal);
     }
 
     [Fact]
