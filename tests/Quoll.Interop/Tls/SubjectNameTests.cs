@@ -33,6 +33,14 @@ public class SubjectNameTests
         [[Utf8(Cn, "a\0b")], [Utf8(Cn, "\r\ra\rb\r")], [Utf8(Cn, "\n tab\t")], [Utf8(Cn, "\u0001\u007f\u0085")]],
     ];
 
+    // Later updates of Java decode T61String and BMPString, which earlier ones read as UTF-8. Quoll keeps the earlier
+    // text, because stored ACLs contain it.
+    private static readonly Dictionary<string, string> OfEarlierJava = new()
+    {
+        ["CN=Zoë,CN=Latin"] = "CN=Zo\uFFFD,CN=Latin",
+        ["CN=AB,CN=Zoë"] = "CN=\\00A\\00B,CN=\\00Z\\00o\\00\uFFFD",
+    };
+
     [Fact]
     public async Task Our_text_of_a_subject_is_that_of_Java()
     {
@@ -48,7 +56,8 @@ public class SubjectNameTests
         using var java = ClientProgram.Java([ClientProgram.Source("java", "SubjectNames.java"), .. files]);
         var lines = await java.FinishAsync();
 
-        var expected = lines.Select(line => Encoding.UTF8.GetString(Convert.FromBase64String(line)));
+        var expected = lines.Select(line => Encoding.UTF8.GetString(Convert.FromBase64String(line)))
+            .Select(text => OfEarlierJava.GetValueOrDefault(text, text));
         Assert.All(expected.Zip(certificates), pair => Assert.Equal(pair.First, JavaName.Of(pair.Second)));
         Assert.Equal(Subjects.Length, lines.Count);
     }
