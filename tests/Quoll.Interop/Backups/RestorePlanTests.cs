@@ -98,7 +98,7 @@ public sealed class RestorePlanTests(RecipeServers servers)
         Assert.DoesNotContain("temporary znodes?", terminal.Screen(), StringComparison.Ordinal);
         terminal.Type("cp /b /c");
         terminal.Press("Enter");
-        await terminal.UntilContainsAsync(kind == ServerKind.Quoll ? "were copied" : "1200 temporary znodes?");
+        await terminal.UntilContainsAsync(kind == ServerKind.Quoll ? "was copied" : "1200 temporary znodes?");
     }
 
     [Fact]

@@ -36,7 +36,7 @@ public sealed class CronStartTests
             ("five fields", ["--schedule", "30 2 * *", "--", "true"]),
             ("'0 0 9 ? * MON-FRI' for Quartz", ["--schedule", "0 0 9 ? * 2-6", "--", "true"]),
             ("--run-timeout must", ["--schedule", "@daily", "--run-timeout", "0", "--", "true"]),
-            ("--pause takes only", ["--pause", "--resume"]),
+            ("either --pause or --resume", ["--pause", "--resume"]),
             ("--resume takes only", ["--resume", "--attempts", "2"]),
             ("--run-now takes only", ["--run-now", "--", "true"]),
             ("H for a random value", ["--schedule", "H 2 * * *", "--", "true"]),

@@ -69,7 +69,7 @@ public sealed class StreamedOutputTests(RecipeServers servers)
 
     [Theory]
     [InlineData("export /chain -f \"$2\" | true; wc -l < \"$2\"", "6")]
-    [InlineData("find /chain --name n --delete --yes | true; \"$0\" ls /chain --server \"$1\"", "[]")]
+    [InlineData("find /chain --name n --delete --yes 2>&1 | true; \"$0\" ls /chain --server \"$1\"", "[]")]
     [InlineData("diff /chain /chain/n | true; echo \"${PIPESTATUS[0]}\"", "1")]
     public async Task A_command_that_changes_or_decides_something_needs_no_reader(string script, string result)
     {
@@ -147,7 +147,7 @@ public sealed class StreamedOutputTests(RecipeServers servers)
         Assert.Contains("Deleted 1000 znodes.", shown);
         Assert.Matches(@"\A(/\d*\n){1001}\z", await File.ReadAllTextAsync(home.File("found")));
         Assert.Matches(@"\A +0 bytes +1001 znodes  /\n\z", await File.ReadAllTextAsync(home.File("used")));
-        Assert.Empty(await File.ReadAllTextAsync(home.File("errors")));
+        Assert.Matches(@"\ATo undo this.*\n  quoll restore .*\n\z", await File.ReadAllTextAsync(home.File("errors")));
     }
 
     // Returns both outputs of a bash line that begins with a command of quoll, and then its exit code.
