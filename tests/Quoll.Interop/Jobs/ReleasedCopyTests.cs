@@ -23,7 +23,7 @@ public sealed class ReleasedCopyTests
 
         Assert.Matches("^0 ", await ActAsync(scene, "--pause"));
         Assert.Matches("^0 ", await ActAsync(scene, "--resume"));
-        Assert.Matches("^1 No copy .* has taken the request", await ActAsync(scene, "--run-now"));
+        Assert.Matches("^1 No instance .* has taken the request", await ActAsync(scene, "--run-now"));
 
         await Deadline.UntilAsync(
             3 * Patience, "the run", async () => (await ActAsync(scene, "--resume")).Contains(" succeeded "));
