@@ -52,9 +52,11 @@ internal sealed class RecentEvents
             NoticeKind.DiskHasRoom => ("ok", "has free space on its disk again"),
             _ => default((string, string?)),
         };
+
+        // These are counted together, although their numbers differ. Each caller who ends sessions has its own count.
         var isVaried = notice.Kind is NoticeKind.TimePassedUnseen or NoticeKind.SessionEndRequested;
         if (text is not null)
-            Add(isVaried ? $"{notice.Kind}" : text, new EventAnswer(now, weight, text));
+            Add(isVaried ? $"{notice.Kind} {notice.Text}" : text, new EventAnswer(now, weight, text));
     }
 
     public void AddStart(long now) => Add("start", new EventAnswer(now, "ok", "started"));

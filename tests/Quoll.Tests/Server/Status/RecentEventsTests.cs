@@ -20,6 +20,17 @@ public sealed class RecentEventsTests
             _events.Read().Select(each => (each.Text, each.Count, each.At)));
     }
 
+    [Fact]
+    public void Ended_sessions_are_counted_for_each_caller()
+    {
+        foreach (var (session, caller) in new[] { (1, "ann"), (2, "bob"), (3, "bob") })
+            _events.Add(new Notice(NoticeKind.SessionEndRequested, session, 0, caller), self: 1, now: session);
+
+        Assert.Equal(
+            [("ended session 0x1 at the request of ann", 1), ("ended session 0x3 at the request of bob", 2)],
+            _events.Read().Select(each => (each.Text, each.Count)));
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
