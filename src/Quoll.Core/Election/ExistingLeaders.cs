@@ -3,8 +3,9 @@ using Quoll.Core.Quorum;
 namespace Quoll.Core.Election;
 
 /// <summary>
-/// Finds a leader that servers in this server's file have under other voters. While an operator edits the files, no
-/// quorum of this server's own voters may name that leader. To elect another one would make two leaders.
+/// Joins a leader that was elected under another list of voters. While an operator changes the members by editing each
+/// server's file, the lists differ, so a running leader may lack a quorum of the voters that this server lists. An
+/// ordinary election would ignore that leader, and could elect a second one.
 /// </summary>
 /// <param name="self">This server's id.</param>
 /// <param name="members">The ensemble.</param>

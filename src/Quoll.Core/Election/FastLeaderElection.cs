@@ -371,7 +371,8 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         }
         else
         {
-            // A vote that its candidate has not sent may be outdated, too, and would be passed on for ever.
+            // Keep the current vote only if its candidate sent it itself. A vote that came through a third server may
+            // also name a history that has been lost, and the servers would carry it from round to round for ever.
             Round = received.Round + 1;
             BeginRound(HistoryOf(_vote.Leader) == _vote ? _vote : _initial);
         }

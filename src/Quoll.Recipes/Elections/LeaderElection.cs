@@ -77,8 +77,8 @@ public sealed class LeaderElection
             var leadership = await StandAsync(cancellationToken).ConfigureAwait(false);
             await using var _ = leadership.ConfigureAwait(false);
 
-            // A hold of its own fires before the next answer reaches the leader's code. A linked token source would fire only after
-            // callbacks.
+            // When the lease expires, the session cancels all its holds before it returns another reply. A linked token
+            // source would be cancelled later, by a callback, so the leader's code could go on with a valid token.
             using var either = leadership.Session.Hold();
             using var onLoss = leadership.Lost.UnsafeRegister(static hold => ((SessionHold)hold!).Lose(), either);
             using var onStop = cancellationToken.UnsafeRegister(static hold => ((SessionHold)hold!).Lose(), either);
