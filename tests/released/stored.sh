@@ -305,6 +305,30 @@ check_job() {
   crash
 }
 
+# The job is due every second, so it owes a run whenever the record is read.
+write_paused_job() {
+  start paused
+  "$quoll" cron /job --schedule @every_second -- true 2>> log &
+  await job_has '"outcome":"succeeded"'
+  ask cron /job --pause
+  kill $!
+  wait $!
+  ask get /job/record | tee paused.json | grep quoll-job/1-paused
+  crash
+}
+
+# A leader starts nothing for the released record until the job is resumed.
+check_paused_job() {
+  start paused
+  job_status | job_fields | sort | diff <(job_fields < paused.json | sort) -
+  "$quoll" cron /job --schedule @every_second -- touch paused.ran 2> paused.log &
+  await grep 'is paused' paused.log
+  if [ -e paused.ran ]; then echo "a paused job has run" >> log; return 1; fi
+  ask cron /job --resume
+  await test -e paused.ran
+  crash
+}
+
 write() {
   start data
   fill 40
@@ -326,6 +350,7 @@ write() {
   if "$quoll" --help | grep '^ *init '; then write_init; write_killed_copies; fi
   if "$quoll" init --help | grep -e --revoke; then write_revoked; write_embedded; fi
   if "$quoll" --help | grep '^ *cron '; then write_job; fi
+  if "$quoll" cron --help | grep -e --pause; then write_paused_job; fi
   tar --create --gzip --numeric-owner --file="$archive" --exclude=./log --exclude='./zoo.cfg*' .
 }
 
@@ -356,6 +381,7 @@ check() {
   [ ! -d killed ] || check_killed_copies
   [ ! -d embedded ] || check_embedded
   [ ! -d job ] || check_job
+  [ ! -d paused ] || check_paused_job
 }
 
 case $1 in

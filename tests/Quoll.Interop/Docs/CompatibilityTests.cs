@@ -7,7 +7,9 @@ using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Docs;
 
-/// <summary>Compares the libraries with each release's, opens its files, and replays its transcripts.</summary>
+/// <summary>
+/// Compares the libraries with the last release's. Opens each release's files, and replays its transcripts.
+/// </summary>
 public sealed partial class CompatibilityTests
 {
     private static readonly string Releases = Path.Combine(NewUser.Root, "tests/released");
@@ -25,12 +27,13 @@ public sealed partial class CompatibilityTests
             .Select(folder => folder.Name),
     ];
 
-    [Theory]
-    [MemberData(nameof(Commits))]
-    public async Task The_libraries_are_compatible_with_sources_and_binaries_written_for_a_release(string commit)
+    // Each release has passed this test, so the last one has the members of all.
+    [Fact]
+    public async Task The_libraries_are_compatible_with_sources_and_binaries_written_for_the_last_release()
     {
         var configuration = new DirectoryInfo(AppContext.BaseDirectory).Name;
-        var released = Directory.GetFiles(Path.Combine(Releases, commit), "*.dll");
+        var released = Directory.GetFiles(Path.Combine(Releases, LastCommit), "*.dll");
+        Assert.NotEmpty(released);
         string[] current =
             [.. released.Select(Path.GetFileNameWithoutExtension).Select(name => $"artifacts/bin/{name}/{configuration}/{name}.dll")];
         using var restore = DotNet("tool", "restore");

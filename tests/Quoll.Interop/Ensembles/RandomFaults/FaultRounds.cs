@@ -36,9 +36,6 @@ internal sealed class FaultRounds
         _excuses = new ApacheExcuses(ensemble);
     }
 
-    /// <summary>The observer runs the last release. Up to 0.2.1724, it stays while its disk hangs.</summary>
-    public bool ObserverIsOlder { get; init; }
-
     private bool HasApache => _ensemble.Servers.Any(server => server.Kind == ServerKind.Apache);
 
     /// <summary>Runs at least this many rounds, and for at least this time. Returns a summary.</summary>
@@ -124,13 +121,8 @@ internal sealed class FaultRounds
         await UntilWorkGoesOnAsync($"the time after the repair of {name}", Stopwatch.GetTimestamp());
         return active[0].HasEffect;
 
-        // In these cases, a server keeps clients that it cannot serve ("Random faults" in tests/README.md).
-        bool MayBlockWork(Fault fault) => fault.Kind switch
-        {
-            FaultKind.FullDisk => HasApache,
-            FaultKind.StalledDisk => fault.Victim == observer && ObserverIsOlder,
-            _ => false,
-        };
+        // In this case, a server keeps clients that it cannot serve ("Random faults" in tests/README.md).
+        bool MayBlockWork(Fault fault) => fault.Kind == FaultKind.FullDisk && HasApache;
     }
 
     // Steps at the begin of a period prove little, because a fault may block the work only later.

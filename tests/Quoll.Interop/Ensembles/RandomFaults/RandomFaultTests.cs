@@ -54,10 +54,7 @@ public sealed class RandomFaultTests : IDisposable
         {
             await ensemble.ExplainAsync(async () =>
             {
-                var rounds = new FaultRounds(ensemble, lan, _disks, _workers, Kinds, journal)
-                {
-                    ObserverIsOlder = OtherAt(Voters + 1) is not (null or Apache or Embedded),
-                };
+                var rounds = new FaultRounds(ensemble, lan, _disks, _workers, Kinds, journal);
                 var summary = await rounds
                     .RunAsync(Seed, Number("ROUNDS", 2), TimeSpan.FromSeconds(Number("SECONDS", 0)));
                 await journal.WriteLineAsync($"seed {Seed}: {summary}");
