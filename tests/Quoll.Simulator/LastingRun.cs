@@ -18,6 +18,9 @@ public enum LastingFault
 
     /// <summary>A bit flips in each log of the running leader, and another server needs the log.</summary>
     DamagedLog,
+
+    /// <summary>All disks hang for several times <c>syncLimit</c>. Then only those of the voters return.</summary>
+    GeneralStall,
 }
 
 /// <summary>
@@ -34,6 +37,9 @@ public sealed class LastingRun
 
     /// <summary>Long enough for a full disk to use up the space that its log has preallocated.</summary>
     private const int Lasts = 25_000;
+
+    /// <summary>The time (ms) for which all disks hang.</summary>
+    private const int Stalls = 6_000;
 
     private static readonly LastingFault[] AllFaults = Enum.GetValues<LastingFault>();
 
@@ -122,10 +128,31 @@ public sealed class LastingRun
             case LastingFault.CutOff:
                 _simulation.Network.Part(server, Servers.Except([server]));
                 break;
+            case LastingFault.GeneralStall:
+                StallAllDisks(leader);
+                break;
             default:
                 JoinDamagedLeader(leader, other);
                 break;
         }
+    }
+
+    // The observer's disk hangs first, so that committed transactions wait for it.
+    private void StallAllDisks(SimServer leader)
+    {
+        var (observer, voters) = (Servers[^1], Servers.SkipLast(1).ToList());
+        var tenures = Servers.Select(server => server.Tenure).ToList();
+        observer.Lanes.IsHung = true;
+        _simulation.Run(_simulation.Random.Next(100, 300));
+        voters.ForEach(voter => voter.Lanes.IsHung = true);
+        _simulation.Run(Stalls);
+
+        // A voter whose disk lacks a commit loses its role, and may take the observer along.
+        var haveVotersStayed = voters.Select(voter => voter.Tenure).SequenceEqual(tenures.SkipLast(1));
+        if (haveVotersStayed && observer.Tenure != tenures[^1])
+            _simulation.Report($"the observer has left, although leader {leader.Id} could commit nothing");
+        voters.ForEach(voter => voter.Lanes.IsHung = false);
+        AwaitService(voters, "their disks have returned");
     }
 
     private void JoinDamagedLeader(SimServer leader, SimServer learner)

@@ -415,7 +415,7 @@ internal sealed class Learner
         if (!_received.TryCommit(zxid))
             return false;
         _changes.OnCommitted(Proposals.Committed, leader);
-        _diskWatch.OnOthersCanWrite();
+        _diskWatch.OnCommit();
         LeaveIfDue();
         if (MustReadPings && _received.BytesAwaitingDisk is > 0 and var bytes && bytes > _ensemble.BacklogLimit())
             End(EndCause.Disk,
@@ -482,6 +482,7 @@ internal sealed class Learner
     private bool OnPing(scoped in QuorumPacket packet)
     {
         Watch.OnPing(PingData.DurationIn(packet.Data.Span));
+        _diskWatch.OnPing(new Zxid(packet.Zxid), Proposals);
         if (_leaseLink is null)
             OnLeasePing(Link, packet);
         else

@@ -1,3 +1,5 @@
+using Quoll.Protocol;
+
 namespace Quoll.Core.Zab;
 
 /// <summary>
@@ -9,6 +11,8 @@ internal sealed class LearnerDiskWatch(Ensemble ensemble)
 {
     private Instant _keptUpAt;
     private Instant _othersCouldWriteAt;
+    private Instant _commitsKeptUpAt;   // the last commit, or the last ping that named no uncommitted proposal
+    private Instant _commitsStalledAt;   // the last ping which showed that no server can commit
 
     /// <summary>
     /// True if committed transactions have waited for half of <c>syncLimit</c>. The leader drops a follower after all
@@ -22,6 +26,24 @@ internal sealed class LearnerDiskWatch(Ensemble ensemble)
     /// <summary>A commit has arrived, or the leader has said that a quorum has free space.</summary>
     public void OnOthersCanWrite() => _othersCouldWriteAt = ensemble.Awake;
 
+    public void OnCommit()
+    {
+        OnOthersCanWrite();
+        _commitsKeptUpAt = ensemble.Awake;
+    }
+
+    /// <summary>
+    /// Takes a ping that has arrived behind the commits, with the master's last proposal. One ping cannot show a stall:
+    /// after a quiet period, it may name a proposal that is about to be committed.
+    /// </summary>
+    public void OnPing(Zxid proposed, Proposals proposals)
+    {
+        if (proposed <= proposals.Committed)
+            _commitsKeptUpAt = ensemble.Awake;
+        else if (ensemble.Awake - _commitsKeptUpAt >= ensemble.SyncTime / 2)
+            _commitsStalledAt = ensemble.Awake;
+    }
+
     /// <summary>The reason to leave; null if there is none. Must be called regularly.</summary>
     public string? WhyLeave(Proposals proposals)
     {
@@ -32,8 +54,12 @@ internal sealed class LearnerDiskWatch(Ensemble ensemble)
         var waited = (ensemble.DiskHasFreeSpace ? ensemble.Awake : _othersCouldWriteAt) - _keptUpAt;
         if (waited < ensemble.SyncTime)
             return null;
-        return ensemble.DiskHasFreeSpace
-            ? $"this server's disk has synced no transaction for {waited} ms"
-            : "this server's disk is full, and the other servers go on writing";
+        if (!ensemble.DiskHasFreeSpace)
+            return "this server's disk is full, and the other servers go on writing";
+
+        // Shared storage stalls for all servers together. Clients that left then could connect nowhere.
+        return ensemble.Awake - _commitsStalledAt < ensemble.SyncTime
+            ? null
+            : $"this server's disk has synced no transaction for {waited} ms";
     }
 }

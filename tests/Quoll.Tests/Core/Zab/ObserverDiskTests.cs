@@ -39,6 +39,68 @@ public sealed class ObserverDiskTests
     }
 
     [Theory]
+    [InlineData(900, false)]
+    [InlineData(900, true)]
+    [InlineData(0, false)]
+    [InlineData(0, true)]
+    public void It_stays_while_all_disks_hang_and_leaves_after_the_voters_disks_have_returned(
+        int leaderTimeout, bool followersServe)
+    {
+        using var ensemble = new SteppedEnsemble(
+            SteppedServer.Config(3, observers: 1),
+            options => options with { LeaderTimeout = leaderTimeout, FollowersServeObservers = followersServe });
+        ensemble.Run();
+        long[] voters = [1, 2, 3];
+        var (reader, writer) = (ensemble.Client(Observer), ensemble.Client(3));
+        ensemble.HangDisk(Observer);
+        ensemble.Write(1, "/committed");
+        Array.ForEach(voters, ensemble.HangDisk);
+        writer.Send(Ask.Create("/proposed"));
+
+        for (var waited = 0; waited < 4 * SyncTime; waited += 1_000)
+        {
+            ensemble.Run(1_000);
+            Assert.False(reader.IsClosed);
+            Assert.Equal(ErrorCode.Ok, ensemble.Ask(reader, Ask.Exists("/")));
+        }
+
+        Array.ForEach(voters, ensemble.RepairDisk);
+        ensemble.Run(SyncTime - 1_500);
+        Assert.True(ensemble[Observer].Peer.Serves);
+        ensemble.Run(2_000);
+        Assert.True(reader.IsClosed && !ensemble[Observer].Peer.Serves);
+    }
+
+    // The pings name each proposal until its commit. With rare writes, the last commit is long ago by then.
+    [Theory]
+    [InlineData(0, 500)]
+    [InlineData(0, 2_000)]
+    [InlineData(3_000, 500)]
+    [InlineData(3_000, 1_500)]
+    public void It_leaves_while_the_voters_commit_however_rarely_or_slowly(int quiet, int fsync)
+    {
+        using var server = Observes(out var leader);
+        for (var (counter, passed) = (1, 0); passed < SyncTime + 500; counter++, passed += quiet + fsync)
+        {
+            Inform(leader, counter);
+            Pass(server, leader, quiet, proposed: counter);
+            Pass(server, leader, fsync, proposed: counter + 1);
+        }
+
+        Assert.Contains(server.Notices, notice => notice.Cause == EndCause.Disk);
+    }
+
+    [Fact]
+    public void It_stays_under_an_Apache_leader_that_cannot_commit()
+    {
+        using var server = Observes(out var leader);
+        Inform(leader, 1);
+        Pass(server, leader, 3 * SyncTime, proposed: 2);
+
+        Assert.True(server.Peer.Serves);
+    }
+
+    [Theory]
     [InlineData(1), InlineData(Observer)]
     public void A_learner_that_leaves_with_a_hung_disk_keeps_no_client_for_the_election(long server)
     {
@@ -145,11 +207,11 @@ public sealed class ObserverDiskTests
     private static void Inform(ScriptedLeader leader, int counter) =>
         leader.Say(PacketType.Inform, Z.Of(2, counter), DataDirectory.TxnOf(Z.Of(2, counter)));
 
-    private static void Pass(SteppedServer server, ScriptedLeader leader, int milliseconds)
+    private static void Pass(SteppedServer server, ScriptedLeader leader, int milliseconds, int proposed = 0)
     {
         for (; milliseconds > 0 && server.Peer.Serves; milliseconds -= 500)
         {
-            leader.Say(PacketType.Ping, Zxid.OfEpoch(2));
+            leader.Say(PacketType.Ping, Z.Of(2, proposed));
             server.Pass(500);
         }
     }
