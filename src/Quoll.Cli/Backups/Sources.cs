@@ -76,11 +76,15 @@ internal static partial class Sources
             return files;   // its log was synced before it gave up its role
         if (answer is not { Serves: true, Zxid: { } last })
         {
+            var why = needsTls && invocation.Tls is null
+                ? $"{server} needs TLS. Name the server's zoo.cfg instead of its data directory, or add "
+                    + "--client-configuration."
+                : $"{server} is not serving clients ({(answer.Answers ? answer.Mode : answer.Why)}). Use the files of "
+                    + "a member that is serving. Without a quorum, stop this server: its files can then be read, but "
+                    + "may lack its last writes.";
             throw new ShellException(
                 $"The server of {files.DataDir} has waitForOwnDisk=false, so its files may lack confirmed writes. "
-                + $"Its last write is unknown, because {server} is not serving clients "
-                + $"({(answer.Answers ? answer.Mode : answer.Why)}). Use another server's files. If you stop this "
-                + "server instead, its files can be read, but may lack its last writes.");
+                + $"Its last write is unknown, because {why}");
         }
 
         var running = files with { Server = server, Ask = () => Task.FromResult(new Zxid(last)) };

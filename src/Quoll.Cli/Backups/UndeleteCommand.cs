@@ -1,8 +1,10 @@
 using System.CommandLine;
 using Quoll.Cli.Shell;
 using Quoll.Cli.Trial;
+using Quoll.Client;
 using Quoll.Protocol;
 using Quoll.Tools.Backups;
+using Quoll.Tools.Subtrees;
 
 namespace Quoll.Cli.Backups;
 
@@ -23,8 +25,10 @@ internal static class UndeleteCommand
             if (Subtree.IsOfServer(real))
                 throw new UsageException($"{real} is a system znode. To restore a quota, use setquota.");
             var source = invocation.Get(data) ?? await TrialData.FindAsync(invocation) ?? LocalSource(invocation);
+            ServerAccess.Adopt(invocation, source);
+            var changed = await LatestPossibleDeleteAsync(invocation, real);
             var files = await Sources.OpenCurrentAsync(invocation, source, invocation.Get(logs));
-            var (point, earlier) = BeforeDelete(files, real, invocation);
+            var (point, earlier) = BeforeDelete(files, real, changed, invocation);
             var then = await Sources.LoadAsync(invocation, source, invocation.Get(logs), point, ignoresDigests: false);
             invocation.Console.Note($"State as of {Sources.MomentOf(then)}");
             var into = invocation.Get(path).TrimEnd('/').PadLeft(1, '/');
@@ -51,12 +55,42 @@ internal static class UndeleteCommand
                 + "Specify that server's zoo.cfg explicitly with --data.");
     }
 
+    // A deletion changes the children of the nearest ancestor that still exists. Null if that ancestor is unreadable.
+    private static async Task<Zxid?> LatestPossibleDeleteAsync(Invocation invocation, string path)
+    {
+        var client = (await invocation.ConnectAsync()).WithoutRoot;
+        await client.SyncAsync(cancellationToken: invocation.Stop);
+        try
+        {
+            while (path != "/")
+            {
+                path = ZnodeCopy.ParentOf(path);
+                if (await client.ExistsAsync(path, invocation.Stop) is { } stat)
+                    return new Zxid(stat.Pzxid);
+            }
+
+            return null;
+        }
+        catch (NoAuthException)
+        {
+            return null;
+        }
+    }
+
     private static (BackupPoint Point, EarlierDeletes Earlier) BeforeDelete(
-        BackupSource source, string path, Invocation invocation)
+        BackupSource source, string path, Zxid? latestPossible, Invocation invocation)
     {
         var deletion = LastDelete.Find(source, path, until: null, invocation.Stop);
         if (deletion.Warning is { } warning)
             invocation.Console.Error(warning);
+        if (deletion.First is not null && (latestPossible is null || latestPossible > deletion.UnbrokenUntil))
+        {
+            invocation.Console.Error(
+                "Warning: a later deletion may be missing, because these files end or have a gap after zxid "
+                + $"{deletion.UnbrokenUntil}. The undo would then restore older data. "
+                + "Use the files of another member that is serving.");
+        }
+
         return deletion.First is { } first
             ? (new BackupPoint(null, new Zxid(first.Value - 1)), deletion.Earlier)
             : throw new ShellException(

@@ -43,6 +43,9 @@ internal sealed class LastDelete(string path)
     /// <summary>Set by <see cref="Find"/> if the files may not have the whole deletion.</summary>
     public string? Warning { get; private set; }
 
+    /// <summary>Set by <see cref="Find"/>: the log continues without a gap from the deletion up to here.</summary>
+    public Zxid UnbrokenUntil { get; private set; }
+
     /// <summary>Searches a server's logs. Transactions after <paramref name="until"/> are not read.</summary>
     public static LastDelete Find(BackupSource source, string path, long? until, CancellationToken stop)
     {
@@ -53,6 +56,7 @@ internal sealed class LastDelete(string path)
             foreach (var change in LoggedChange.In(txn))
                 deletion.Add(change);
         }, until ?? long.MaxValue);
+        deletion.UnbrokenUntil = spans.Find(span => span.Last >= deletion.First).Last;
         if (deletion is { First: not null, IsAtStartOfLog: true } && spans[0].After.Counter > 0)
         {
             deletion.Warning =

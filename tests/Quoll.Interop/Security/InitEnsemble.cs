@@ -35,7 +35,7 @@ internal sealed class InitEnsemble : IAsyncDisposable
 
     public string FolderOf(ServerProcess server) => _home.File($"prod/servers/{server.Place.Address}");
 
-    public async Task StartAsync(string application)
+    public async Task StartAsync(string application, params string[] settings)
     {
         var hosts = string.Join(',', Servers.Select(server => server.Place.Address));
         var steps = await RunAsync($"quoll init prod --servers {hosts} --clients {application}");
@@ -49,7 +49,7 @@ internal sealed class InitEnsemble : IAsyncDisposable
                 .Replace("/etc/quoll", FolderOf(server)).Replace("/var/lib/quoll", server.DataDirectory);
             foreach (var (each, own) in ports)
                 text.Replace($"{each.Place.Address}:2888:3888", $"{each.Place.Address}:{own}");
-            await File.WriteAllTextAsync(server.ConfigFile, text.ToString());
+            await File.WriteAllTextAsync(server.ConfigFile, text.AppendJoin('\n', [.. settings, ""]).ToString());
             File.Copy($"{FolderOf(server)}/myid", $"{server.DataDirectory}/myid");
             await File.WriteAllTextAsync($"{server.DataDirectory}/initialize", "");
             server.Begin();
@@ -75,6 +75,11 @@ internal sealed class InitEnsemble : IAsyncDisposable
             ClientProgram.Start("/bin/sh", "-exc", $"PATH=$0:$PATH; cd $1\n{script}", programs, _home.Path);
         return string.Join('\n', await shell.FinishAsync());
     }
+
+    /// <summary>Runs a script with a client's certificate and all servers. The output includes errors.</summary>
+    public Task<string> RunAsAsync(string client, string script) => RunAsync(
+        $"export QUOLL_SERVER={Addresses} QUOLL_CLIENT_CONFIGURATION={FolderOf(client)}/client.cfg\n"
+        + $"set +x; exec 2>&1\n{script}");
 
     public ZooKeeperClientOptions OptionsOf(string client) =>
         new() { ConnectionString = Addresses, Tls = ClientConfiguration.Read($"{FolderOf(client)}/client.cfg").Tls };

@@ -1,0 +1,82 @@
+using Quoll.Interop.Security;
+using Quoll.Interop.Servers;
+using Quoll.Interop.Shell;
+
+namespace Quoll.Interop.Backups;
+
+/// <summary>The files that <c>undelete</c> reads may lack the last deletion.</summary>
+[Trait("server", "Quoll")]
+public sealed class StaleFilesTests : IAsyncDisposable
+{
+    private const string Warning = "a later deletion may be missing";
+
+    private readonly InitEnsemble _ensemble = new();
+
+    public ValueTask DisposeAsync() => _ensemble.DisposeAsync();
+
+    [Theory]
+    [InlineData("admin", "", "/app/dir/x")]
+    [InlineData("app", "/app", "/dir/x")]
+    public async Task Undelete_warns_of_the_files_of_a_stopped_member_but_not_of_those_of_a_serving_one(
+        string user, string root, string path)
+    {
+        await _ensemble.StartAsync("app");
+        var (serving, stopped) = (_ensemble.Servers[0], _ensemble.Servers[2]);
+        await RunAsync(stopped, $"quoll put {path} older; quoll delete {path}");
+        await stopped.StopAsync();
+        await _ensemble.LeaderAsync();
+
+        // The parent goes, too, so that only its own parent shows the later deletion.
+        await RunAsync(serving, $"quoll put {path} newer; quoll deleteall {Path.GetDirectoryName(path)} --yes");
+
+        // Without --yes, the command ends at its question.
+        var stale = await RunAsync(serving, $"! quoll undelete {path} --data {stopped.ConfigFile}");
+        var current = await RunAsync(
+            serving, $"quoll undelete {path} --data {serving.ConfigFile} --yes; quoll get {path}");
+
+        Assert.Contains(Warning, stale, StringComparison.Ordinal);
+        Assert.DoesNotContain(Warning, current, StringComparison.Ordinal);
+        Assert.EndsWith("newer", current, StringComparison.Ordinal);
+
+        Task<string> RunAsync(ServerProcess at, string script) =>
+            _ensemble.RunAsAsync(user, $"QUOLL_SERVER={at.Address}{root}; {script}");
+    }
+
+    [Fact]
+    public async Task Undelete_warns_of_a_gap_after_the_deletion_although_the_files_reach_the_present()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, "snapCount=10");
+        var shell = new QuollShell(server.Address);
+        await WriteAndRestartAsync("older");
+        var earlier = Directory.GetFiles(server.VersionDirectory, "log.*");
+        await WriteAndRestartAsync("newer");
+        var lost = Directory.GetFiles(server.VersionDirectory, "log.*").Except(earlier).ToList();
+        await shell.ScriptAsync([.. Enumerable.Repeat("create -s /later", 50)]);
+        lost.ForEach(File.Delete);
+
+        var printed = await shell.DoAsync("undelete", "/x", "--data", server.ConfigFile, "--yes");
+
+        Assert.Contains(printed, line => line.Contains(Warning, StringComparison.Ordinal));
+        Assert.Equal(["older"], await shell.DoAsync("get", "/x"));
+
+        // Each start begins a new log.
+        async Task WriteAndRestartAsync(string data)
+        {
+            await shell.ScriptAsync($"create /x {data}", "delete /x");
+            await server.StopAsync();
+            await server.StartAsync();
+        }
+    }
+
+    [Fact]
+    public async Task A_directory_names_no_certificate_so_the_refusal_advises_the_configuration_file()
+    {
+        await _ensemble.StartAsync("app", "waitForOwnDisk=false");
+        var server = _ensemble.Servers[0];
+
+        var refusal = await _ensemble.RunAsync($"! quoll history /app --data {server.DataDirectory} 2>&1");
+
+        Assert.Contains("needs TLS. Name the server's zoo.cfg", refusal, StringComparison.Ordinal);
+        await _ensemble.RunAsync($"quoll history /app --data {server.ConfigFile}");
+    }
+}
