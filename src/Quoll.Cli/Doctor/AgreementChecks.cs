@@ -1,6 +1,6 @@
+using Quoll.Cli.Members;
 using Quoll.Core.Quorum;
 using Quoll.Tools.Findings;
-using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Doctor;
@@ -60,13 +60,24 @@ internal static class AgreementChecks
         }
     }
 
-    /// <param name="servers">The servers.</param>
+    /// <param name="state">The servers.</param>
     /// <param name="configured">The members in the configuration file; null without one.</param>
-    public static IEnumerable<Finding> OfVotes(IReadOnlyList<SurveyedServer> servers, EnsembleConfig? configured)
+    public static IEnumerable<Finding> OfVotes(EnsembleState state, EnsembleConfig? configured)
     {
-        if (servers.FirstOrDefault(server => server.Answer.Role == ServerRole.Leader)?.Ensemble is not { } current)
+        if (state.LeadersMembers is not { } current)
             yield break;
-        foreach (var server in servers)
+        var differing = state.Servers.Where(server => server.Ensemble?.Voters.SetEquals(current.Voters) == false)
+            .GroupBy(server => MemberPlan.Of(server.Ensemble!.Voters), server => server.Answer.Name);
+        foreach (var names in differing)
+        {
+            yield return Finding.Warn(
+                $"The member lists differ. The leader has {MemberPlan.Of(current.Voters)} as voters, "
+                + $"but the list of {string.Join(", ", names)} has {names.Key}.",
+                "This is expected only during a change of members. Different lists can elect two leaders, so give all "
+                + "servers the same server.N entries, and restart them one at a time.");
+        }
+
+        foreach (var server in state.Servers)
         {
             if (server.Answer is not { Serves: true, Id: { } id } || current.Voters.Contains(id))
                 continue;

@@ -34,7 +34,7 @@ internal static class ServerChecks
             .. await LeakChecks.RunAsync(survey.Questions, state.Servers, invocation.Stop),
             .. AgreementChecks.OfSecrets(state.Servers),
             .. AgreementChecks.OfRevokedLists(state.Servers),
-            .. AgreementChecks.OfVotes(state.Servers, configured),
+            .. AgreementChecks.OfVotes(state, configured),
             .. AdviceOnSetup(state.Servers, config),
             .. survey.Failures.Values.Select(failure => Finding.Warn(failure, "Pass valid credentials with --auth.")),
         ];
@@ -83,10 +83,15 @@ internal static class ServerChecks
         var (other, _) => [Finding.Fault(other.Text, "Read the logs of the servers.")],
     };
 
-    private static string AdviceOnWarning(EnsembleState state) =>
-        state.Servers.Any(server => server.Answer.Fault is not null || server.BrokenLinks.Count > 0)
-            ? "Run quoll status --can-stop before you stop a server."
-            : "Start the missing voters, or add more.";
+    private static string AdviceOnWarning(EnsembleState state)
+    {
+        if (state.Servers.Any(server => server.Answer.Fault is not null || server.BrokenLinks.Count > 0))
+            return "Run quoll status --can-stop before you stop a server.";
+        return state.DoAllVotersServe
+            ? "Each voter in the leader's member list serves. To add voters, see docs/operate/change-members.md, or "
+                + "after a lost quorum, docs/operate/recovery.md."
+            : "Start the missing voters that quoll config lists, or add more.";
+    }
 
     private static Finding? WhyUnchecked(SurveyedServer server) => server switch
     {

@@ -86,7 +86,16 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
                 .ToDictionary(each => each.Key, each => each.Value.Fault!),
             Links = found.Links,
             TakenPorts = [.. taken.SelectMany(ports => ports)],
+            Unchecked = [.. after.Voters.Order().Select(id => after.Members[id]).Where(IsUnchecked)],
         };
+
+        // The command waits for a new voter that is silent, but not for one that has moved.
+        bool IsUnchecked(Member voter) => before.Voters.Contains(voter.Id)
+            ? HasMoved(voter) && then.GetValueOrDefault(voter.Id) is not { Answers: true }
+            : !then.ContainsKey(voter.Id);
+
+        bool HasMoved(Member voter) => voter.Addresses.ExceptBy(
+            before.Members[voter.Id].Addresses.Select(address => address.Host), address => address.Host).Any();
     }
 
     /// <summary>Makes a change. Returns the new list.</summary>

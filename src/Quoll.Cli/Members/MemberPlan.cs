@@ -27,6 +27,9 @@ internal sealed class MemberPlan(EnsembleConfig before, EnsembleConfig after, IR
     /// <summary>The servers that serve, but on which no quorum can rely, such as those with a full disk.</summary>
     public IReadOnlyDictionary<long, ServerFault> Unhealthy { get; init; } = new Dictionary<long, ServerFault>();
 
+    /// <summary>The voters that are new or on another host, and whose state there is unknown.</summary>
+    public IReadOnlyList<Member> Unchecked { get; init; } = [];
+
     public VoterLinks Links { get; init; } = VoterLinks.Unknown;
 
     /// <summary>The servers that get a vote.</summary>

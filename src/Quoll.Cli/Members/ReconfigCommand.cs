@@ -51,6 +51,7 @@ internal static class ReconfigCommand
 
             // Scripts for Apache's shell add a voter before they start it, and leave all checks to the leader.
             var plan = shell.IsZkCli && !invocation.Get(dryRun) ? null : await run.PlanAsync(change);
+            WarnOfUnchecked(invocation, plan);
             if (invocation.Get(dryRun))
             {
                 var steps = plan?.Lines().ToArray() ?? throw Refusal(change);
@@ -69,6 +70,17 @@ internal static class ReconfigCommand
             if (plan?.Removed is { Count: > 0 } removed && invocation.Console.IsTerminal)
                 invocation.Console.Note($"You can stop {MemberPlan.Of(removed)} now.");
         }, stat, version, add, remove, members, file, wait, force, dryRun);
+    }
+
+    private static void WarnOfUnchecked(Invocation invocation, MemberPlan? plan)
+    {
+        foreach (var voter in plan?.Unchecked ?? [])
+        {
+            invocation.Console.Note(
+                $"Warning: server {voter.Id} at {voter.Addresses[0].Host} was not checked. If it does not run there, "
+                + "the ensemble has one voter fewer than planned. Check the host's name, and add the server's client "
+                + "address to --server.");
+        }
     }
 
     private static async Task<string[]> ReadAsync(FileInfo file, Invocation invocation) => MemberListFile.Parse(

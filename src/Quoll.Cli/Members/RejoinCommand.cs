@@ -1,9 +1,11 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Microsoft.Extensions.Logging.Abstractions;
 using Quoll.Cli.Doctor;
 using Quoll.Cli.Shell;
 using Quoll.Server.Config;
 using Quoll.Server.Files;
+using Quoll.Server.Host;
 using Quoll.Storage;
 
 namespace Quoll.Cli.Members;
@@ -60,12 +62,12 @@ internal static class RejoinCommand
         var read = ServerConfigReader.ReadForTool(file, Environment.GetEnvironmentVariable);
         if (read.Config is not { } config)
             throw new UsageException(string.Join('\n', read.Errors));
-        if (config.Quorum.Ensemble is not { } list)
+        if (new StartChecks(config, NullLogger.Instance).WithCurrentMembers.Quorum.Ensemble is not { } list)
             throw new UsageException($"{file} has no server.N entries: a standalone server has no ensemble to rejoin.");
         long[] others = [.. list.Members.Keys.Where(server => server != config.Quorum.ServerId).Order()];
         if (!others.Contains(from))
             throw new UsageException($"--from {from}: expected the id of one of the other servers "
-                + $"({string.Join(", ", others)}) in {file}.");
+                + $"({string.Join(", ", others)}) in this server's member list.");
         var rejoining = new Rejoining(config.Storage);
         if (!rejoining.IsServerRunning)
             RefuseApache(config);

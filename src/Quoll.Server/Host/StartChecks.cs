@@ -35,6 +35,10 @@ internal sealed class StartChecks(ServerConfig config, ILogger logger)
     public bool ReplacesHistory => (config.Quorum.HasOthers && Files.Notes.Read(MemberNotes.Rejoin) is not null)
         || DataFiles.Snapshots(Files.Disk, Path.Combine(Files.Snapshots, PendingRestore.Name)).Count > 0;
 
+    /// <summary>The configuration with the members that a start would use, which a reconfig may have stored.</summary>
+    public ServerConfig WithCurrentMembers =>
+        config.Quorum.ReconfigEnabled && SavedMembers is { } saved ? EnsembleLines.WithSaved(config, saved) : config;
+
     private EnsembleConfig? SavedMembers => config.Quorum.HasOthers ? DirectoryReader.SavedMembers(Files) : null;
 
     /// <summary>Loads the key stores and trust stores of all ports.</summary>
@@ -67,9 +71,7 @@ internal sealed class StartChecks(ServerConfig config, ILogger logger)
         CheckDirectories();
         if (!config.Peer.StandaloneEnabled && !config.Quorum.HasOthers)
             CheckWithoutMembers();
-        var current = config.Quorum.ReconfigEnabled && SavedMembers is { } saved
-            ? EnsembleLines.WithSaved(config, saved)
-            : config;
+        var current = WithCurrentMembers;
         var cache = ReplayCache.ForTrial(config.Storage.DataDir);
         KerberosAcceptor.TryOut(config.Sasl, cache, logger);
         if (config.Audit.Enabled)

@@ -75,7 +75,7 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
         }
 
         if (report.Empty)
-            return [.. findings, CheckEmpty()];
+            return [.. findings, CheckEmpty(state)];
         var source = $"{report.Snapshot ?? "The log"} and {Plural.Of(report.Transactions, "later transaction")}";
         findings.Add(Finding.Ok($"{source} can be read, up to {report.LastZxid}"));
         return depth == DataDepth.Replay
@@ -100,10 +100,19 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
         }
     }
 
-    private Finding CheckEmpty()
+    private Finding CheckEmpty(RecoveredState state)
     {
         if (Directory.Exists(config.Storage.DataDir) && DiskSpace.Of(config.Storage.DataDir) is (Free: 0, Size: > 0))
             throw checks.Unusable("No space left for the first snapshot");
+        if (state is { IsLost: true, Members: not null })
+        {
+            return Finding.Warn(
+                $"{_files.Snapshots} has an ensemble configuration but no data, so the server assumes that its disk "
+                + "was lost. It does not vote until a leader has sent it all data.",
+                "To begin a new ensemble instead, stop the server and delete "
+                + $"{Path.Combine(_files.Snapshots, MembersFile.Name)}.");
+        }
+
         if (!isInUse || checks.Locked is not null)
             return Finding.Ok($"{_files.Snapshots} has no data yet");
 

@@ -12,6 +12,11 @@ namespace Quoll.Tools.Survey;
 internal sealed class EnsembleState(
     IReadOnlyList<SurveyedServer> servers, IEnumerable<ServerAnswer>? members = null, EnsembleConfig? ensemble = null)
 {
+    private const string NoMember =
+        "The leader's member list has no such server. Do not start it: with other former members, it could elect a "
+        + "second leader. After a lost quorum, follow \"Bring the other servers back\" in docs/operate/recovery.md. "
+        + "To add a server, see docs/operate/change-members.md.";
+
     public IReadOnlyList<SurveyedServer> Servers => servers;
 
     /// <summary>True if a server serves, false if none of those that answer does, and null if none answers.</summary>
@@ -46,6 +51,14 @@ internal sealed class EnsembleState(
         from note in new[] { fault, JudgeLinks(server)?.What, limit?.What }.OfType<string>()
         select note;
 
+    /// <summary>The members in effect. Another server or a file may list others. Null if no leader has said.</summary>
+    public EnsembleConfig? LeadersMembers =>
+        servers.FirstOrDefault(server => server.Answer.Role == ServerRole.Leader)?.Ensemble;
+
+    /// <summary>True if each voter in the leader's list serves.</summary>
+    public bool DoAllVotersServe =>
+        LeadersMembers?.Voters.All(id => Answers.Any(server => server.Id == id && server.Serves)) == true;
+
     private IEnumerable<ServerAnswer> Answers => servers.Select(server => server.Answer);
 
     /// <summary>Why a server has not answered, in a sentence; null if it has.</summary>
@@ -78,11 +91,21 @@ internal sealed class EnsembleState(
             $"{server.Answer.Name} reports that {string.Join(", and ", server.BrokenLinks)}.",
             "The next election may need these connections. Check the firewalls of the election ports.");
 
+    // A silent server without an id may be a member under another name, unless each member has answered.
+    private string AdviceOnSilence(ServerAnswer server) => (LeadersMembers?.Members, server.Id) switch
+    {
+        ({ } listed, { } id) when !listed.ContainsKey(id) => NoMember,
+        ({ } listed, null) when listed.Keys.All(HasAnswered) => $"Check the address. {NoMember}",
+        (not null, null) => "Check the address and the network. "
+            + "If the server is not running, read its log. Start it only if quoll config lists it.",
+        _ => "Check the address and the network. If the server is not running, read its log, and start it.",
+    };
+
+    private bool HasAnswered(long id) => Answers.Any(server => server.Id == id && server.Role != ServerRole.Silent);
+
     private Finding? FaultOf(ServerAnswer server) => server switch
     {
-        { Role: ServerRole.Silent, IsAsked: true } =>
-            Finding.Fault(SilenceOf(server)!,
-                "Check the address and the network. If the server is not running, read its log, and start it."),
+        { Role: ServerRole.Silent, IsAsked: true } => Finding.Fault(SilenceOf(server)!, AdviceOnSilence(server)),
         { Conflict: { } conflict } => Finding.Fault($"{server.Name}: {conflict}", ConflictText.Advice),
         { Role: ServerRole.None } when HasQuorum == true =>
             Finding.Fault($"{server.Name} has not joined the quorum.",
