@@ -71,8 +71,8 @@ has_data_of_member() { [ -e $data/myid ] && [ -e $data/version-2 ]; }
 start() {
   if grep -Eqs '^\s*(server\.|dynamicConfigFile)' $etc/zoo.cfg; then
     [ -e $data/myid ] || fail "$etc/zoo.cfg belongs to an ensemble, but $data/myid is missing. Nothing was changed." \
-      "If the data disk is not mounted, mount it. If it was lost, move $etc/zoo.cfg away, make any changes" \
-      "that it has in this folder's zoo.cfg too, and run this script with --replace."
+      "If the data disk is not mounted, mount it. If it was lost, the server finds its id, and copies the data" \
+      "from the leader before it votes. In both cases, then run: systemctl start quoll"
     fail "$etc/zoo.cfg already belongs to an ensemble, so nothing was changed." \
       "To start that server, run: systemctl enable --now quoll"
   fi

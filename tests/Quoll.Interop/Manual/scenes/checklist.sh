@@ -131,7 +131,7 @@ ask_console() {
 replace_lost_machine() {
   systemctl stop quoll
   mv /var/lib/quoll/myid .
-  { sh prod/servers/zk1/install.sh --replace 2>&1 || true; } | shows 'move /etc/quoll/zoo.cfg away'
+  { sh prod/servers/zk1/install.sh --replace 2>&1 || true; } | shows 'systemctl start quoll'
   mv myid /var/lib/quoll
   rm /etc/quoll/*
   fails sh prod/servers/zk1/install.sh --new
