@@ -40,10 +40,22 @@ as_shown() {
   rm "/mnt/shown/$name" "/mnt/printed/$name"
 }
 
+# After a dropped connection, an operator pastes a step again. After paste_twice, a scene does so with each block.
+pastes=1
+paste_twice() { pastes=2; }
+
+# Usage: paste_block COMMAND..., where the command runs $block.
+# The first run must succeed. The second may be refused, and goes on after an error, as an operator's shell does. The
+# rest of the scene then shows whether it did harm.
+paste_block() {
+  as_shown "$block" "$@"
+  [ $pastes = 1 ] || (set +e; "$@") >&2 || echo "${block##*/} was refused the second time" >&2
+}
+
 # Runs a block in this shell, so that its variables and its directory stay.
 run() {
   block=$(take "$1")
-  as_shown "$block" . "$block"
+  paste_block . "$block"
 }
 
 # Usage: borrow PAGE TEXT, where PAGE is a path such as operate/tls.
@@ -61,7 +73,7 @@ borrow() {
 # Usage: run_from PAGE TEXT
 run_from() {
   block=$(borrow "$1" "$2")
-  as_shown "$block" . "$block"
+  paste_block . "$block"
 }
 
 # Usage: repeat_on MACHINE. Runs the last block there.
@@ -70,7 +82,14 @@ repeat_on() { ssh "$1" bash -e -o pipefail "$block"; }
 # Runs a block in a terminal, and answers its question with yes.
 confirm() {
   block=$(take "$1")
-  as_shown "$block" script --echo never --quiet --return --command "bash -e -o pipefail $block" /dev/null <<< y
+  paste_block answer_yes "$block"
+}
+
+# The terminal's shell stops at an error only if this one does.
+answer_yes() {
+  local options=
+  [[ $- != *e* ]] || options='-e -o pipefail'
+  script --echo never --quiet --return --command "bash $options $1" /dev/null <<< y
 }
 
 # Starts a block that does not end by itself.

@@ -1,24 +1,32 @@
 # shellcheck shell=bash
 scene_change_members() {
   init_ensemble
+  paste_twice
   erase 3
   run --replace
   have_kept zk{1,2,3}:2281
   ssh zk3 journalctl --identifier={serve,quoll} | shows 'its disk was lost'
   run 'quoll status'
 
+  ssh zk3 sh -ec 'systemctl stop quoll; rm -r /var/lib/quoll/*; chown root: /var/lib/quoll'
+  run 'systemctl start'
+  have_kept zk{1,2,3}:2281
+  ssh zk3 grep -x 3 /var/lib/quoll/myid
+
   machines 4
   run init.cfg
+  quoll init prod # it refuses a list that has a host twice
   run --new
   run 'tee -a'
+  [ "$(grep -c ^server.4= /etc/quoll/zoo.cfg)" = 1 ]
+  cmp prod/servers/zk1/zoo.cfg /etc/quoll/zoo.cfg
   run 'quoll leader'
-  local restart=$block
   have_kept zk{1,2,3,4}:2281
   run 'quoll status'
   has_members 1 2 3 4
 
   run 'sed -i'
-  . "$restart"
+  run_from operate/change-members 'quoll leader'
   run 'disable --now'
   have_kept zk{1,2,3}:2281
   has_members 1 2 3

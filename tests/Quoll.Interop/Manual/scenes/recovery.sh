@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 scene_recovery() {
   init_ensemble
+  paste_twice
   repair_a_corrupt_log
   continue_with_a_survivor
   continue_with_a_survivor_that_lacks_a_write
@@ -27,13 +28,14 @@ repair_a_corrupt_log() {
 continue_with_a_survivor() {
   ssh zk3 systemctl stop quoll
   erase 2
-  run 'sed -i'
+  run '#lost &'
   run 'systemctl start'
   have_kept zk1:2281
   run /recovered
   quoll set /kept alone
   ssh zk2 sh "$PWD/prod/servers/zk2/install.sh" --new
-  run zoo.cfg.before
+  run 's/^#lost //'
+  cmp prod/servers/zk1/zoo.cfg /etc/quoll/zoo.cfg
   serves zk{1,2}:2281
   run 'ssh zk3'
   have_kept zk{1,2,3}:2281
@@ -51,31 +53,24 @@ continue_with_a_survivor_that_lacks_a_write() {
   quoll create /app/lost missed
   for id in 2 3; do quoll sync / --server "zk$id:2281"; done
   for id in 2 3; do ssh "zk$id" systemctl stop quoll; done
-  run_from operate/recovery 'sed -i'
+  run_from operate/recovery '#lost &'
   systemctl start quoll
   have_kept zk1:2281
   run_from operate/recovery /recovered
   run 'ssh zk2 sudo systemctl'
-  run_from operate/recovery 'mv /etc/quoll/zoo.cfg.before'
+  run_from operate/recovery 's/^#lost //'
   eventually refuses_to_follow zk2
 
-  begin inspected
-  eventually anonymously quoll health --ready
-  anonymously quoll get /app/lost | shows missed
-  end
+  run 'quoll export'
+  grep /app/lost zk2.jsonl | shows missed
+  [ "$(stat --format=%a zk2.jsonl)" = 600 ]
   run 'quoll rejoin'
   have_kept zk{1,2}:2281
   fails quoll stat /app/lost
 
-  cp -r /machines/zk2/var/lib/quoll/version-2/aside.????????-* discarded
-  quoll serve --set dataDir=discarded --set skipACL=yes --set admin.enableServer=false &
-  eventually anonymously quoll health --ready
-  anonymously quoll get /app/lost | shows missed
-  kill $!
-  wait $!
+  local discarded=(/machines/zk2/var/lib/quoll/version-2/aside.????????-??????-???)
+  ssh zk2 sudo quoll export / --data "${discarded[0]#/machines/zk2}" | grep /app/lost | shows missed
 }
-
-anonymously() { env -u QUOLL_SERVER -u QUOLL_CLIENT_CONFIGURATION "$@"; }
 
 # With reconfigEnabled=true, quoll.members overrides zoo.cfg.
 continue_with_reconfig() {
@@ -84,7 +79,7 @@ continue_with_reconfig() {
   unset "${!QUOLL_@}"
   ensemble
   for id in 2 3; do ssh "zk$id" systemctl stop quoll; done
-  run_from operate/recovery 'sed -i'
+  run_from operate/recovery '#lost &'
   run_from reference/other-setups standaloneEnabled
   systemctl start quoll
   have_kept zk1

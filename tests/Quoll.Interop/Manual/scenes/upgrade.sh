@@ -9,6 +9,7 @@ scene_upgrade() {
   systemctl stop quoll
   keep_program_on_workstation
   init_ensemble
+  paste_twice
   run quoll-backup
   run new/ | shows 'over (0.0.1)'
   roll zk{1,2,3}:2281
@@ -16,6 +17,10 @@ scene_upgrade() {
   run old/ | shows 'Setting up quoll (0.0.1)'
   roll zk{1,2,3}:2281
   run 'quoll status'
+
+  # With two packages in a folder, scp fails. The package of last time is still on the machines, and must not be used.
+  touch {new,old}/quoll_other.deb
+  for folder in new/ old/; do fails . "$(borrow operate/upgrade $folder)"; done
 }
 
 # The workstation is also zk1, whose program a downgrade replaces.
