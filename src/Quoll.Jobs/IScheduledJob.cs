@@ -14,8 +14,8 @@ public interface IScheduledJob
     /// </param>
     /// <param name="leadership">The lock that this host holds during the run. Use it to fence writes, and do not
     /// dispose of it.</param>
-    /// <param name="cancellationToken">Fires when the lock may be lost, or 15 seconds before the stopping host's
-    /// <c>ShutdownTimeout</c> ends. The run then counts as interrupted, even if it returns normally. Also fires at
-    /// <see cref="JobOptions.RunTimeout"/>, and the run has then failed.</param>
+    /// <param name="cancellationToken">Fires when the lock may be lost, or when the host has been stopping for
+    /// <see cref="JobOptions.StopTimeout"/>. The run then counts as interrupted, even if it returns normally. Also
+    /// fires at <see cref="JobOptions.RunTimeout"/>, and the run has then failed.</param>
     Task ExecuteAsync(DateTimeOffset due, LockHandle leadership, CancellationToken cancellationToken);
 }

@@ -192,7 +192,8 @@ public sealed class JobControl
     {
         await _client.SyncAsync(_path, cancellation).ConfigureAwait(false);
         var znode = await _client.TryGetAsync(RecordPath, cancellation).ConfigureAwait(false)
-            ?? throw new InvalidOperationException($"There is no scheduled job at {_path}: it has no record.");
+            ?? throw new InvalidOperationException(
+                $"There is no scheduled job at {_path}. It has no record yet; its first leader creates one.");
         try
         {
             return (JobRecord.Read(znode.Data), znode.Stat.Version);

@@ -7,15 +7,23 @@ using Microsoft.Extensions.Options;
 using Quoll.Client;
 using Quoll.Client.Session;
 using Quoll.Recipes;
+using Quoll.Recipes.Queueing;
 
 namespace Quoll.Jobs;
 
-/// <summary>Runs one copy of a job while the application runs.</summary>
-internal sealed class JobHost<T>(ZooKeeperClient client, JobPlan plan, IServiceProvider services) : BackgroundService
+/// <summary>Runs one instance of a job while the application runs.</summary>
+internal sealed class JobHost<T>(ZooKeeperClient client, JobPlan plan, JobOptions options, IServiceProvider services)
+    : BackgroundService
     where T : class, IScheduledJob
 {
     /// <summary>The part of the host's time for a stop that remains for the outcome and for other services.</summary>
     private static readonly TimeSpan Reserve = TimeSpan.FromSeconds(15);
+
+    /// <summary>A host never counts as started if a service does its endless work in <c>StartAsync</c>.</summary>
+    private static readonly TimeSpan MaxWaitForStart = TimeSpan.FromMinutes(2);
+
+    /// <summary>.NET reads the setting <c>"24:00:00"</c> as 24 days, and <c>90</c> as 90 days.</summary>
+    private static readonly TimeSpan DoubtfulLimit = TimeSpan.FromDays(24);
 
     private readonly LogQueue _log = new(
         services.GetService<ILoggerFactory>()?.CreateLogger(JobLogMessages.Category) ?? NullLogger.Instance);
@@ -28,16 +36,32 @@ internal sealed class JobHost<T>(ZooKeeperClient client, JobPlan plan, IServiceP
         // their time must pass, too.
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(
             stoppingToken, _application?.ApplicationStopping ?? CancellationToken.None);
-        var timed = _application is null ? plan : plan with { StopTimeout = TimeForRun() };
+        var followsHost = _application is not null && options.StopTimeout is null;
+        var timed = followsHost ? plan with { StopTimeout = TimeForRun() } : plan;
+        WarnIfDoubtful(nameof(options.MaxDelay), options.MaxDelay);
+        WarnIfDoubtful(nameof(options.RunTimeout), options.RunTimeout);
+        WarnIfDoubtful(nameof(options.StopTimeout), options.StopTimeout);
         if (_application?.ApplicationStarted is { IsCancellationRequested: false } started)
-        {
-            _log.AwaitsStart(plan.Path);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(started, stop.Token);
-            await Task.Delay(Timeout.Infinite, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+            await WaitForStartAsync(started, stop.Token).ConfigureAwait(false);
 
         await new JobRunner(client, timed, WorkAsync, _log).RunAsync(stop.Token).ConfigureAwait(false);
         await _log.FlushAsync().ConfigureAwait(false);
+    }
+
+    private void WarnIfDoubtful(string option, TimeSpan? limit)
+    {
+        if (limit >= DoubtfulLimit && limit != TimeSpan.MaxValue)
+            _log.LimitIsDoubtful(plan.Path, option, JobLogMessages.WithUnit(limit));
+    }
+
+    private async Task WaitForStartAsync(CancellationToken started, CancellationToken stop)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(started, stop);
+        var wait = Background.PauseAsync(MaxWaitForStart, client.Options.TimeProvider, either.Token);
+        _log.AwaitsStart(plan.Path);
+        await wait.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!either.IsCancellationRequested)
+            _log.JoinsBeforeStart(plan.Path);
     }
 
     private TimeSpan TimeForRun()

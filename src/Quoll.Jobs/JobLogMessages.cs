@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.Extensions.Logging;
 
 namespace Quoll.Jobs;
@@ -7,20 +8,37 @@ internal static partial class JobLogMessages
 {
     public const string Category = "Quoll.Jobs";
 
-    [LoggerMessage(1, LogLevel.Information, "Job {Path} has the schedule '{Schedule}'; its next run is at {Next}")]
-    public static partial void Scheduled(this ILogger logger, string path, string schedule, string next);
+    private static readonly (string Name, long Ticks)[] Units =
+        [("day", TimeSpan.TicksPerDay), ("hour", TimeSpan.TicksPerHour), ("minute", TimeSpan.TicksPerMinute)];
 
-    [LoggerMessage(2, LogLevel.Information, "This copy is the leader of job {Path}, with fencing token {Token}")]
+    /// <summary>A limit in the largest unit that divides it, such as <c>90 minutes</c>.</summary>
+    public static string WithUnit(TimeSpan? limit)
+    {
+        if (limit is not { } time || time == TimeSpan.MaxValue)
+            return "none";
+        var (unit, ticks) = Units.FirstOrDefault(
+            each => time.Ticks % each.Ticks == 0, (Name: "second", Ticks: TimeSpan.TicksPerSecond));
+        var count = (decimal)time.Ticks / ticks;
+        return string.Create(CultureInfo.InvariantCulture, $"{count} {unit}{(count == 1 ? "" : "s")}");
+    }
+
+    [LoggerMessage(1, LogLevel.Information,
+        "Job {Path} has the schedule '{Schedule}' (maximum delay: {MaxDelay}, run timeout: {RunTimeout}); its next run "
+        + "is at {Next}")]
+    public static partial void Scheduled(
+        this ILogger logger, string path, string schedule, string maxDelay, string runTimeout, string next);
+
+    [LoggerMessage(2, LogLevel.Information, "This instance is the leader of job {Path}, with fencing token {Token}")]
     public static partial void Leads(this ILogger logger, string path, long token);
 
-    [LoggerMessage(3, LogLevel.Warning, "This copy might have lost the leadership of job {Path}, and gives it up")]
+    [LoggerMessage(3, LogLevel.Warning, "This instance might have lost the leadership of job {Path}, and gives it up")]
     public static partial void LostLead(this ILogger logger, string path);
 
-    [LoggerMessage(4, LogLevel.Error, "This copy cannot lead job {Path}, and will retry in ten seconds: {Why}")]
+    [LoggerMessage(4, LogLevel.Error, "This instance cannot lead job {Path}, and will retry in ten seconds: {Why}")]
     public static partial void CannotLead(this ILogger logger, string path, string why);
 
     [LoggerMessage(5, LogLevel.Error,
-        "This copy cannot lead job {Path}, and will retry in ten seconds: its clock shows {OwnTime:u}, but the "
+        "This instance cannot lead job {Path}, and will retry in ten seconds: its clock shows {OwnTime:u}, but the "
         + "server's shows {ServerTime:u}. Correct the wrong clock; they may differ by five minutes")]
     public static partial void ClocksDiffer(
         this ILogger logger, string path, DateTimeOffset ownTime, DateTimeOffset serverTime);
@@ -40,11 +58,12 @@ internal static partial class JobLogMessages
         this ILogger logger, Exception? error, string path, DateTimeOffset due, int attempt, string? why);
 
     [LoggerMessage(10, LogLevel.Warning,
-        "Job {Path} skips its times from {First:u} until before {Due:u}: no copy was available, or a run took longer")]
+        "Job {Path} skips its times from {First:u} until before {Due:u}: no instance was available, or a run took "
+        + "longer")]
     public static partial void Skipped(this ILogger logger, string path, DateTimeOffset first, DateTimeOffset due);
 
     [LoggerMessage(11, LogLevel.Warning,
-        "Job {Path} missed its run for {Due:u}: no copy could start it within the maximum delay of {MaxDelay}")]
+        "Job {Path} missed its run for {Due:u}: no instance could start it within the maximum delay of {MaxDelay}")]
     public static partial void Missed(this ILogger logger, string path, DateTimeOffset due, TimeSpan maxDelay);
 
     [LoggerMessage(12, LogLevel.Warning,
@@ -72,4 +91,19 @@ internal static partial class JobLogMessages
     [LoggerMessage(18, LogLevel.Warning,
         "Job {Path} ignores a request for a run: its leader lacks the permission to delete children of that znode")]
     public static partial void RequestIgnored(this ILogger logger, string path);
+
+    [LoggerMessage(19, LogLevel.Warning,
+        "Job {Path} joins its election, although the application has not finished starting after two minutes. Check "
+        + "whether a hosted service does long work in StartAsync")]
+    public static partial void JoinsBeforeStart(this ILogger logger, string path);
+
+    [LoggerMessage(20, LogLevel.Warning,
+        "Check the options of job {Path}: {Option} is {Limit}. In a configuration file, write 30 seconds as "
+        + "\"00:00:30\", because \"30\" means 30 days, and \"24:00:00\" means 24 days")]
+    public static partial void LimitIsDoubtful(this ILogger logger, string path, string option, string limit);
+
+    [LoggerMessage(21, LogLevel.Warning,
+        "The record of job {Path} was replaced by an older one, as after a restore. Its leader writes the newer one "
+        + "again, so that the run for {Due:u} is not repeated")]
+    public static partial void RecordWentBack(this ILogger logger, string path, DateTimeOffset due);
 }

@@ -35,6 +35,13 @@ public sealed record JobOptions
     public TimeSpan? RunTimeout { get; set; }
 
     /// <summary>
+    /// How long a run may go on after its host begins to stop. By default, a run gets the host's
+    /// <c>ShutdownTimeout</c> less 15 seconds, or 15 seconds if that is more. Set a shorter time if other services need
+    /// more of the <c>ShutdownTimeout</c>. The host does not wait beyond that timeout, whatever this option says.
+    /// </summary>
+    public TimeSpan? StopTimeout { get; set; }
+
+    /// <summary>
     /// <see cref="TimeZone"/> for the configuration binder of trimmed programs, which skips <c>init</c> properties.
     /// </summary>
     [ConfigurationKeyName(nameof(TimeZone)), EditorBrowsable(EditorBrowsableState.Never), JsonIgnore]
@@ -53,6 +60,8 @@ public sealed record JobOptions
         builder.Append(
             CultureInfo.InvariantCulture,
             $"TimeZone = {TimeZone}, MaxDelay = {MaxDelay}, Attempts = {Attempts}, RunTimeout = {RunTimeout}");
+        if (StopTimeout is not null)
+            builder.Append(CultureInfo.InvariantCulture, $", StopTimeout = {StopTimeout}");
         return true;
     }
 }

@@ -48,9 +48,12 @@ internal sealed record JobPlan(string Path, JobSchedule Schedule, TimeSpan MaxDe
             throw new ArgumentException($"Attempts is {options.Attempts}, but must be 1 or more.");
         if (options.RunTimeout < LowestLimit)
             throw new ArgumentException($"RunTimeout is {options.RunTimeout}, but must be at least one second.");
+        if (options.StopTimeout < TimeSpan.Zero)
+            throw new ArgumentException($"StopTimeout is {options.StopTimeout}, but must not be negative.");
         return new JobPlan(path, ScheduleParser.Parse(schedule, options.TimeZone), options.MaxDelay, options.Attempts)
         {
             RunTimeout = options.RunTimeout,
+            StopTimeout = options.StopTimeout ?? DefaultStopTimeout,
         };
     }
 }

@@ -65,7 +65,16 @@ internal sealed record JobRecord
         }
     }
 
+    /// <summary>
+    /// True if the last run of <paramref name="other"/> is unknown to this record, or has ended only there.
+    /// </summary>
+    public bool IsOlderThan(JobRecord other) =>
+        other.Last is { } newer && (Last is null || StageOf(Last).CompareTo(StageOf(newer)) < 0);
+
     public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, JobJson.Default.JobRecord);
+
+    private static (DateTimeOffset Due, int Attempt, bool HasEnded) StageOf(JobRun run) =>
+        (run.Due, run.Attempt, run.Outcome != JobOutcome.Running);
 
     private static InvalidDataException Unreadable(string why) =>
         new($"The record is unreadable. Delete it if it belongs to this job. {why}");
@@ -90,6 +99,11 @@ internal sealed record JobRun
     public long Token { get; init; }
 
     public DateTimeOffset? Started { get; init; }
+
+    /// <summary>
+    /// The start plus the run's timeout, if it has one. A run that hangs stores no outcome, so only this reveals it.
+    /// </summary>
+    public DateTimeOffset? Deadline { get; init; }
 
     /// <summary>If the leader of a run has vanished, this is the time at which its successor noticed that.</summary>
     public DateTimeOffset? Ended { get; init; }

@@ -30,7 +30,8 @@ internal sealed class JobRunner(ZooKeeperClient client, JobPlan plan, JobWork wo
     {
         var clock = client.Options.TimeProvider;
         var next = plan.Schedule.Describe(plan.Schedule.NextAfter(clock.GetUtcNow()));
-        logger.Scheduled(plan.Path, plan.Schedule.Text, next);
+        var (maxDelay, runTimeout) = (JobLogMessages.WithUnit(plan.MaxDelay), JobLogMessages.WithUnit(plan.RunTimeout));
+        logger.Scheduled(plan.Path, plan.Schedule.Text, maxDelay, runTimeout, next);
         if (plan.Schedule.Warning is { } warning)
             logger.ScheduleIsDoubtful(plan.Path, warning);
 

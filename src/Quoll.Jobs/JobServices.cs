@@ -27,9 +27,10 @@ public static class JobServices
         where T : class, IScheduledJob
     {
         ArgumentNullException.ThrowIfNull(services);
-        var plan = JobPlan.Create(path, schedule, options ?? new JobOptions());
+        var given = options is null ? new JobOptions() : options with { };   // the caller may change its object later
+        var plan = JobPlan.Create(path, schedule, given);
 
-        // Two jobs at one path would be copies of each other, and only one of them would run.
+        // Two jobs at one path would be instances of one job, and only one of them would run.
         var used = new UsedPath(path, key);
         if (services.Any(service => !service.IsKeyedService && used.Equals(service.ImplementationInstance)))
             throw new ArgumentException($"Another job has the path '{path}'. Give each job its own.", nameof(path));
@@ -37,7 +38,7 @@ public static class JobServices
 
         services.TryAddScoped<T>();
         return services.AddSingleton<IHostedService>(
-            provider => new JobHost<T>(ClientOf(provider, key), plan, provider));
+            provider => new JobHost<T>(ClientOf(provider, key), plan, given, provider));
     }
 
     internal static ZooKeeperClient ClientOf(IServiceProvider provider, string? key) => key is null

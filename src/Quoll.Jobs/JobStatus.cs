@@ -52,7 +52,7 @@ public sealed class JobStatus
         if (whyUnreadable is not null)
             yield return ("unreadable", whyUnreadable);
         if (Copies == 0)
-            yield return ("noCopies", "No copy is ready to run the job.");
+            yield return ("noCopies", "No instance is ready to run the job.");
         if (IsPaused)
             yield return ("paused", "The job is paused.");
         if (Record?.Last is { Outcome: not (JobOutcome.Running or JobOutcome.Succeeded) } last)
@@ -63,7 +63,14 @@ public sealed class JobStatus
 
         if (IsRunning && Failures > 0)
             yield return ("failing", $"A run is in progress. Failures since the last success: {Failures}.");
-        if (!IsPaused && now - Next > MaxOverdue)
-            yield return ("overdue", $"The run for {Next:u} is overdue: no copy can lead, or a run has not ended.");
+        if (Record?.Last is { Outcome: JobOutcome.Running } run && now > run.Deadline)
+        {
+            yield return ("overdue", $"The run for {run.Due:u} has not ended, although its timeout passed at "
+                + $"{run.Deadline:u} ({run.By}). No other run can start while it keeps the lock.");
+        }
+        else if (!IsPaused && now - Next > MaxOverdue)
+        {
+            yield return ("overdue", $"The run for {Next:u} is overdue: no instance can lead, or a run has not ended.");
+        }
     }
 }

@@ -8,7 +8,7 @@ namespace Quoll.Jobs;
 
 /// <summary>
 /// A leader's access to the server's clock, the record, and the request for a run. Each write checks the lock. An
-/// operator may change or delete the record at any time.
+/// operator may change, restore or delete the record at any time.
 /// </summary>
 internal sealed class JobStore(ZooKeeperClient client, JobPlan plan, LockHandle leadership, ILogger logger)
 {
@@ -17,7 +17,9 @@ internal sealed class JobStore(ZooKeeperClient client, JobPlan plan, LockHandle 
     private readonly RetryPauses _pauses = new(client);
     private DateTimeOffset _serverTime;
     private long _serverTimeReadAt;
-    private JobRecord? _known;
+    private JobRecord? _known;   // differs from the stored record after a deletion or a restore
+    private JobRecord? _stored;
+    private JobRecord? _unconfirmed;   // a write of this leader that may have been applied
     private Protocol.Records.Stat? _stat;   // null while the server has no record
     private long _lastRequest;   // a request is known by its czxid
     private long _ignoredRequest;
@@ -36,19 +38,33 @@ internal sealed class JobStore(ZooKeeperClient client, JobPlan plan, LockHandle 
     }
 
     /// <summary>
-    /// Returns null before the job's first start. For a deleted record, returns what this leader knew of it, because a
-    /// new record would drop an owed run and a pause. The next write restores it.
+    /// Returns null before the job's first start. If the record was deleted or replaced by an older one, returns what
+    /// this leader knew of it, because the job would otherwise lose a pause, and drop or repeat a run. The next write
+    /// stores that again.
     /// </summary>
     /// <exception cref="InvalidDataException">This version cannot read the record.</exception>
     public async Task<JobRecord?> ReadAsync(CancellationToken cancellation)
     {
         var found = await _client.RepeatAsync(token => _client.TryGetAsync(plan.RecordPath, token), cancellation)
             .ConfigureAwait(false);
-        if (found is { } znode)
-            _known = JobRecord.Read(znode.Data);
-        else if (_stat is not null)
-            logger.RecordDeleted(plan.Path);
-        _stat = found?.Stat;
+        var stored = found is { } znode ? JobRecord.Read(znode.Data) : null;
+        if (stored is null)
+        {
+            if (_stat is not null)
+                logger.RecordDeleted(plan.Path);
+        }
+        else if (_known is { Last: { } last } known && WentBack(stored, known))
+        {
+            if (found?.Stat.Mzxid != _stat?.Mzxid)
+                logger.RecordWentBack(plan.Path, last.Due);
+            _known = stored.IsPaused ? known with { Format = stored.Format } : known;
+        }
+        else
+        {
+            _known = stored;
+        }
+
+        (_stored, _stat, _unconfirmed) = (stored, found?.Stat, null);
         return _known;
     }
 
@@ -70,7 +86,7 @@ internal sealed class JobStore(ZooKeeperClient client, JobPlan plan, LockHandle 
     /// <param name="cancellation">Ends the wait.</param>
     public async Task<bool> TryWriteAsync(JobRecord record, bool takesRequest, CancellationToken cancellation)
     {
-        if (_stat is not null && record == _known)
+        if (record == _stored)
             return true;
         var write = new Transaction();
         if (_stat is null)
@@ -81,8 +97,9 @@ internal sealed class JobStore(ZooKeeperClient client, JobPlan plan, LockHandle 
             write.Delete(plan.RequestPath);
         try
         {
+            _unconfirmed = record;
             var results = await leadership.Fenced.CommitAsync(write, cancellation).ConfigureAwait(false);
-            (_known, _stat) = (record, results[0].Stat ?? default);
+            (_known, _stored, _stat, _unconfirmed) = (record, record, results[0].Stat ?? default, null);
             return true;
         }
         catch (TransactionFailedException e) when (e is { Error: ErrorCode.NoAuth, FailedIndex: 1 })
@@ -135,6 +152,10 @@ internal sealed class JobStore(ZooKeeperClient client, JobPlan plan, LockHandle 
         Task changed = Task.WhenAny(recordWatch.Changed, (requestWatch ?? recordWatch).Changed);
         await changed.WaitAsync(left, _clock, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
+
+    // Within a term, only the leader changes the last run. It may go back itself, as when it gives up a claimed run.
+    private bool WentBack(JobRecord stored, JobRecord known) =>
+        stored.IsOlderThan(known) && (_unconfirmed is null || stored.IsOlderThan(_unconfirmed));
 
     // A persistent znode of that name belongs to somebody else, such as another job below this one.
     private bool IsRequest(Protocol.Records.Stat? stat) =>

@@ -113,7 +113,7 @@ internal sealed class JobTerm(
             return await RunOnceAsync(step, handled with { Last = NewRun(step, due, 1) }, over).ConfigureAwait(false);
 
         var why = new JobResult(JobOutcome.Missed, "no copy could start it in time");
-        var missed = NewRun(step, due, 0).End(why, step.Now) with { Started = null };
+        var missed = NewRun(step, due, 0).End(why, step.Now) with { Started = null, Deadline = null };
         if (await _store.TryWriteAsync(handled with { Last = missed }, takesRequest: false, over).ConfigureAwait(false))
             logger.Missed(plan.Path, due, plan.MaxDelay);
         return Decision.Continue;
@@ -139,7 +139,7 @@ internal sealed class JobTerm(
         var last = step.Record.Last;
         if (step.Record.IsPaused)
             return null;
-        if (last is { Outcome: JobOutcome.Failed or JobOutcome.Interrupted } && last.Attempt < plan.Attempts)
+        if (last is { Outcome: JobOutcome.Failed or JobOutcome.Interrupted } && MayRepeat(last, step))
         {
             var wait = step.IsRequested ? TimeSpan.Zero : RetryPause - (step.Now - (last.Ended ?? last.Due));
             return (NewRun(step, last.Due, last.Attempt + 1), wait);
@@ -153,6 +153,10 @@ internal sealed class JobTerm(
         var due = last?.Due >= second ? last.Due.AddSeconds(1) : second;
         return (NewRun(step, due, 1), due - step.Present);
     }
+
+    // Retries end at the next scheduled time, even if a pause has skipped that time.
+    private bool MayRepeat(JobRun run, Step step) =>
+        run.Attempt < plan.Attempts && plan.Schedule.NextAfter(run.Due) > step.Present;
 
     private async Task<Decision> RunOnceAsync(Step step, JobRecord running, CancellationToken over)
     {
@@ -187,6 +191,7 @@ internal sealed class JobTerm(
         By = Identity,
         Token = leadership.FencingToken,
         Started = step.Now,
+        Deadline = step.Now + plan.RunTimeout,
         Outcome = JobOutcome.Running,
         FailuresBefore = step.Record.Failures,
     };

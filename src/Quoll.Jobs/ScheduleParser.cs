@@ -31,7 +31,9 @@ internal static partial class ScheduleParser
             throw Invalid(text, doubt);
         if (fields is [_, _, _, _, _, ['*' or '?', ..] days] && StepOf(days) > 1)
             throw Invalid(text, "Quartz begins a step of weekdays on Sunday, and Spring on Monday. Name the days.");
-        var warning = doubt is null ? null : $"It runs on {WithNames(fields[^1], sunday: 0)}. {doubt}";
+        var warning = doubt is null
+            ? DoubtAboutWeeks(fields)
+            : $"It runs on {WithNames(fields[^1], sunday: 0)}. {doubt}";
         return new JobSchedule(text, cron, FindZone(timeZone)) { Warning = warning };
     }
 
@@ -71,6 +73,18 @@ internal static partial class ScheduleParser
         var start = $"{string.Join(' ', before)} ? {month}";
         return $"Quartz counts Sunday as 1, and Spring as 0. Write '{start} {WithNames(days, sunday: 1)}' for Quartz's "
             + $"meaning, or '{start} {WithNames(days, sunday: 0)}' for Spring's.";
+    }
+
+    // In Quartz.NET 3, MON/2 is every second Monday. In Spring, it is every second day from Monday on, as it is here.
+    private static string? DoubtAboutWeeks(string[] fields)
+    {
+        if (fields is not [_, _, _, _, _, var days] || !StepBehindName().IsMatch(days))
+            return null;
+        var monday = new DateTime(2024, 1, 1, 0, 0, 0, DateTimeKind.Utc);
+        var names = CronExpression.Parse($"0 0 * * {days}").GetOccurrences(monday, monday.AddDays(7))
+            .Select(time => Weekdays[(int)time.DayOfWeek]);
+        return $"It runs every week on {string.Join(',', names)}. In Quartz.NET, a step behind the name of a day "
+            + "counts weeks, but a schedule of Quoll cannot count weeks. If you mean these days, list their names.";
     }
 
     private static string WithNames(string days, int sunday) => DayNumber().Replace(days, number =>
@@ -139,6 +153,9 @@ internal static partial class ScheduleParser
     // Not the number of a week after #, or a step after /.
     [GeneratedRegex(@"(?<=^|[,-])0?[0-7](?![0-9])")]
     private static partial Regex DayNumber();
+
+    [GeneratedRegex("[A-Za-z]/")]
+    private static partial Regex StepBehindName();
 
     [GeneratedRegex(@"\A(?:UTC|GMT)?([+-])0?(1[0-2]|[1-9])(?::00)?\z")]
     private static partial Regex WholeHours();

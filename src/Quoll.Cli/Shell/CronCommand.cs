@@ -89,6 +89,7 @@ internal sealed class CronCommand(ShellContext shell)
             MaxDelay = invocation.Get(_maxDelay) ?? Defaults.MaxDelay,
             Attempts = invocation.Get(_attempts),
             RunTimeout = invocation.Get(_runTimeout),
+            StopTimeout = invocation.Get(_stopTimeout),
         };
 
         // The library's messages would name its properties.
@@ -98,7 +99,6 @@ internal sealed class CronCommand(ShellContext shell)
             throw new UsageException($"{_attempts.Name} must be 1 or more.");
         if (options.RunTimeout < JobPlan.LowestLimit)
             throw new UsageException($"{_runTimeout.Name} must be at least one second.");
-        var plan = JobPlan.Create(invocation.Get(_path), schedule, options);
-        return plan with { StopTimeout = invocation.Get(_stopTimeout) ?? plan.StopTimeout };
+        return JobPlan.Create(invocation.Get(_path), schedule, options);
     }
 }

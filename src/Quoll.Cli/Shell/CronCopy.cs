@@ -37,7 +37,8 @@ internal sealed class CronCopy
         using var protection = EndSignals.OfProcess.ProtectJob(_log.Note);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(_invocation.Stop);
         var running = new JobRunner(client, _plan, WorkAsync, _log).RunAsync(stop.Token);
-        var reporting = _log.ReportConnectionAsync(client, stop.Token);
+        var asked = _invocation.Shell.Settings.GivenTimeout(_invocation.Parsed);
+        var reporting = _log.ReportConnectionAsync(client, asked, stop.Token);
         await Task.WhenAny(reporting, running);
         await stop.CancelAsync();
         try

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Quoll.Client;
 using Quoll.Client.Session;
+using Quoll.Jobs;
 using Quoll.Protocol;
 
 namespace Quoll.Cli.Shell;
@@ -36,15 +37,18 @@ internal sealed class CronLog(ShellConsole console) : ILogger
     }
 
     /// <summary>Logs each change of the connection until the stop, and the cause of an outage each minute.</summary>
+    /// <param name="client">The job's client.</param>
+    /// <param name="askedTimeout">The value of <c>--timeout</c>; null without that option.</param>
+    /// <param name="stop">Ends the report.</param>
     /// <exception cref="NoAuthException">A server has rejected the credentials, so the client gave up.</exception>
-    public async Task ReportConnectionAsync(ZooKeeperClient client, CancellationToken stop)
+    public async Task ReportConnectionAsync(ZooKeeperClient client, TimeSpan? askedTimeout, CancellationToken stop)
     {
         try
         {
             await foreach (var change in client.ObserveStateAsync(stop))
             {
                 if (change.State == ConnectionState.Connected)
-                    Note($"Connected to {change.Server}.");
+                    ReportConnected(change, client.Session?.Timeout, askedTimeout);
                 else if (change.State == ConnectionState.Suspended)
                     Error($"Lost the connection to {change.Server}: {change.Reason}");
                 else if (change.State == ConnectionState.Connecting)
@@ -57,6 +61,18 @@ internal sealed class CronLog(ShellConsole console) : ILogger
         }
 
         throw new NoAuthException(ErrorCode.AuthFailed, null, $"{client.State.Server}: {client.State.Reason}");
+    }
+
+    // Other schedulers call the limit of a run "timeout", so their users pass a long one here.
+    private void ReportConnected(StateChange change, TimeSpan? granted, TimeSpan? asked)
+    {
+        Note($"Connected to {change.Server}.");
+        if (granted < asked)
+        {
+            Error($"--timeout asks for a session timeout of {JobLogMessages.WithUnit(asked)}, but the server grants "
+                + $"only {JobLogMessages.WithUnit(granted)}. For more, raise maxSessionTimeout on the servers. To "
+                + "limit the time of a run, use --run-timeout.");
+        }
     }
 
     // The cause matters, because a revoked key looks like an outage, but needs an operator.

@@ -60,7 +60,8 @@ public sealed class PackageTests(RecipeServers servers, NewUser user)
         var printed = await service.FinishAsync();
 
         Assert.Equal(
-            "JobOptions { TimeZone = Asia/Tokyo, MaxDelay = 00:05:00, Attempts = 3, RunTimeout = 00:00:01 }",
+            "JobOptions { TimeZone = Asia/Tokyo, MaxDelay = 00:05:00, Attempts = 3, RunTimeout = 00:00:01, "
+                + "StopTimeout = 00:00:20 }",
             printed[0]);
         Assert.Matches("^Degraded: .* its timeout of 00:00:01", printed[1]);
     }

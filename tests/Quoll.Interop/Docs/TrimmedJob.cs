@@ -17,7 +17,8 @@ internal static class TrimmedJob
         """;
 
     public const string Settings = """
-        {"Report":{"TimeZone":"Asia/Tokyo","MaxDelay":"00:05:00","Attempts":3,"RunTimeout":"00:00:01"}}
+        {"Report":{"TimeZone":"Asia/Tokyo","MaxDelay":"00:05:00","Attempts":3,"RunTimeout":"00:00:01",
+                   "StopTimeout":"00:00:20"}}
         """;
 
     public const string Program = """

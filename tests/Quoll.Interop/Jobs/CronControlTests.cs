@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Quoll.Client;
 using Quoll.Interop.Clients;
 using Quoll.Interop.Servers;
 using static Quoll.Interop.Jobs.CronScene;
@@ -31,6 +32,36 @@ public sealed class CronControlTests
         Assert.Matches("^0 .* succeeded ", await ActAsync(scene, "--resume"));
         await scene.Shell.DoAsync("cron", Job);
         await StopAsync(copy);
+    }
+
+    // A run without failuresBefore was started by version 0.2.1724.
+    [Fact]
+    public async Task A_pause_warns_of_a_run_whose_instance_knows_no_pause_and_a_resume_names_an_owed_run()
+    {
+        await using var scene = await StartAsync();
+        await scene.Client.PutAsync(RecordPath, """
+            {"format":"quoll-job/1","schedule":"@yearly","timeZone":"UTC","next":"2021-01-01T00:00:00Z",
+             "last":{"due":"2020-01-01T00:00:00Z","attempt":1,"outcome":"running"}}
+            """);
+
+        Assert.Matches("^0 .*Warning: its instance runs version", await ActAsync(scene, "--pause"));
+        Assert.Matches("^0 .*A run is owed", await ActAsync(scene, "--resume"));
+    }
+
+    [Fact]
+    public async Task A_second_Ctrl_C_does_not_cut_the_stop_time_short()
+    {
+        await using var scene = await WithOwedRunAsync();
+        using var copy = scene.Start("echo begun; read line", "--stop-timeout", "10m");
+        await copy.ExpectAsync("begun");
+        copy.Interrupt();
+        await UntilLoggedAsync(copy, "Stopping.");
+
+        copy.Interrupt();
+
+        await UntilLoggedAsync(copy, "Further signals are ignored");
+        copy.Send("finish");
+        await scene.UntilOutcomeAsync("succeeded");
     }
 
     [Theory]

@@ -82,6 +82,21 @@ public sealed class CronStartTests
         await StopAsync(copy);
     }
 
+    [Theory]
+    [InlineData("1h", "session timeout of 1 hour, but the server grants only 2 minutes.*--run-timeout")]
+    [InlineData("2m", null)]
+    public async Task An_instance_warns_if_the_server_grants_a_shorter_session(string timeout, string? warning)
+    {
+        await using var scene = await StartAsync();
+        using var copy = scene.Shell.Start("cron", Job, "--schedule", "@yearly", "--timeout", timeout, "--", "true");
+        await UntilLoggedAsync(copy, "Connected to");
+
+        var warnings = (await StopAsync(copy)).Where(line => line.Contains("maxSessionTimeout")).ToList();
+
+        Assert.Equal(warning is null ? 0 : 1, warnings.Count);
+        Assert.All(warnings, line => Assert.Matches(warning!, line));
+    }
+
     [Fact]
     public async Task A_folder_on_the_PATH_does_not_hide_the_program()
     {

@@ -26,6 +26,7 @@ public sealed class CronStatusTests : IAsyncLifetime
             ("failed", RecordOf("failed"), 1, ["failed"]),
             ("garbled", "{", 1, ["unreadable"]),
             ("hung", RecordOf("running", minutesToNext: -11), 1, ["overdue"]),
+            ("ignoring", RecordOf("running", minutesToDeadline: -1), 1, ["overdue"]),
             ("interrupted", RecordOf("interrupted"), 1, ["interrupted"]),
             ("missed", RecordOf("missed"), 1, ["missed"]),
             ("newer", """{"format":"quoll-job/2"}""", 0, ["unreadable", "noCopies"]),
@@ -119,10 +120,12 @@ public sealed class CronStatusTests : IAsyncLifetime
         Assert.Equal(2, lines.Count(line => line.Contains(@"a\u001b[2J b", StringComparison.Ordinal)));
     }
 
-    private static string RecordOf(string outcome, int minutesToNext = 60, string text = "@daily") => $$"""
+    private static string RecordOf(
+        string outcome, int minutesToNext = 60, int minutesToDeadline = 60, string text = "@daily") => $$"""
         {"format":"quoll-job/1","schedule":"{{text}}","timeZone":"UTC",
          "next":"{{DateTime.UtcNow.AddMinutes(minutesToNext):O}}",
-         "last":{"due":"2020-01-01T00:00:00Z","attempt":1,"outcome":"{{outcome}}","detail":"{{text}}"} }
+         "last":{"due":"2020-01-01T00:00:00Z","attempt":1,"outcome":"{{outcome}}","detail":"{{text}}",
+          "deadline":"{{DateTime.UtcNow.AddMinutes(minutesToDeadline):O}}"} }
         """;
 
     private async Task StoreAsync(string path, string record, int copies)

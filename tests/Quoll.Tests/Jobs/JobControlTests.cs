@@ -11,7 +11,7 @@ public sealed class JobControlTests
     public static TheoryData<int> HalfSeconds { get; } = [.. Enumerable.Range(0, 24)];
 
     [Fact]
-    public async Task A_pause_skips_its_times_and_delays_retries()
+    public async Task A_pause_skips_its_times_and_ends_the_retries_of_an_earlier_time()
     {
         await using var scene = await StartAsync();
         var copy = scene.Start("a", EachMinute, Fail, new() { Attempts = 9 });
@@ -24,8 +24,54 @@ public sealed class JobControlTests
         Assert.Contains("paused", again.Alerts);
         Assert.Equal((1, 2), (scene.Starts.Count, copy.Logged("is paused").Count()));
         Assert.False((await scene.Control.ResumeAsync()).IsPaused);
+        scene.AdvanceTo("02:33:01");
+        Assert.Equal(["a: 02:30 #1 at 02:30:00", "a: 02:33 #1 at 02:33:00"], scene.Starts);
+    }
+
+    [Fact]
+    public async Task A_pause_that_ends_before_the_next_time_only_delays_a_retry()
+    {
+        await using var scene = await StartAsync();
+        scene.Start("a", EachMinute, Fail, new() { Attempts = 2 });
+        scene.AdvanceTo("02:30:01");
+        await scene.Control.PauseAsync();
+        scene.AdvanceTo("02:30:59");
+
+        await scene.Control.ResumeAsync();
+        scene.AdvanceTo("02:30:59");
+
+        Assert.Equal(["a: 02:30 #1 at 02:30:00", "a: 02:30 #2 at 02:30:59"], scene.Starts);
+    }
+
+    [Fact]
+    public async Task A_request_after_a_long_pause_starts_a_new_run_instead_of_an_old_retry()
+    {
+        await using var scene = await StartAsync();
+        scene.Start("a", EachMinute, Fail, new() { Attempts = 9 });
+        scene.AdvanceTo("02:30:01");
+        await scene.Control.PauseAsync();
+        scene.AdvanceTo("02:32:30");
+        await scene.Control.ResumeAsync();
         scene.AdvanceTo("02:32:31");
-        Assert.Equal("a: 02:30 #2 at 02:32:30", scene.Starts[^1]);
+
+        var request = scene.Control.RunNowAsync();
+        scene.AdvanceTo("02:32:50");
+
+        Assert.Equal(At("02:32:31"), (await request).LastDue);
+    }
+
+    [Fact]
+    public async Task A_job_that_is_postponed_during_a_pause_does_not_run_for_its_old_time()
+    {
+        await using var scene = await StartAsync();
+        await scene.StoreAsync(At("02:15"));
+        await scene.Control.PauseAsync();
+
+        scene.Start("new", "35 2 * * *");
+        await scene.Control.ResumeAsync();
+        scene.AdvanceTo("02:35:01");
+
+        Assert.Equal(["new: 02:35 #1 at 02:35:00"], scene.Starts);
     }
 
     [Theory]
@@ -138,7 +184,7 @@ public sealed class JobControlTests
     public async Task A_request_is_refused_without_a_job_and_during_a_request_a_run_or_a_pause()
     {
         await using var scene = await StartAsync();
-        await AssertRefusedAsync("no scheduled job");
+        await AssertRefusedAsync("no scheduled job.*It has no record yet");
         await scene.StoreAsync(At("02:30"));
         var waiting = scene.Control.RunNowAsync();
         scene.Clock.Advance(TimeSpan.Zero);
@@ -279,6 +325,27 @@ public sealed class JobControlTests
         scene.AdvanceTo("02:34:01");
         status = await scene.Control.GetStatusAsync();
         Assert.Equal((0, 0), (status.Failures, status.Alerts.Count));
+    }
+
+    [Theory]
+    [InlineData(false, "overdue")]
+    [InlineData(true, "paused overdue")]
+    public async Task A_run_that_hangs_is_overdue_from_its_timeout_until_its_end(bool isPaused, string alerts)
+    {
+        await using var scene = await StartAsync();
+        JobWork deaf = (run, leadership, _) => scene.Takes(30)(run, leadership, CancellationToken.None);
+        scene.Start("a", work: deaf, options: new() { RunTimeout = TimeSpan.FromSeconds(5) });
+        scene.Start("b");
+        scene.AdvanceTo("02:30:05");
+        Assert.Empty((await scene.Control.GetStatusAsync()).Alerts);
+        if (isPaused)
+            await scene.Control.PauseAsync();
+
+        scene.AdvanceTo("02:30:06");
+
+        Assert.Equal(alerts, string.Join(' ', (await scene.Control.GetStatusAsync()).Alerts));
+        scene.AdvanceTo("02:30:31");
+        Assert.Equal(["failed"], (await scene.Control.ResumeAsync()).Alerts);
     }
 
     [Fact]

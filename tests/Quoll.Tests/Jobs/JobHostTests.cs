@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using System.Threading.Channels;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Configuration;
@@ -104,14 +105,17 @@ public sealed class JobHostTests
     }
 
     [Theory]
-    [InlineData(5, "02:30:20")]
-    [InlineData(600, "02:39:50")]
-    public async Task A_run_gets_the_time_that_its_host_allows_for_a_stop(int shutdownSeconds, string end)
+    [InlineData(5, "", "02:30:20")]
+    [InlineData(600, "", "02:39:50")]
+    [InlineData(600, "00:00:07", "02:30:12")]
+    [InlineData(600, "00:00:00", "02:30:05")]
+    public async Task After_a_stop_a_run_gets_its_stop_timeout_or_else_the_time_that_its_host_allows(
+        int shutdownSeconds, string stopTimeout, string end)
     {
         await using var scene = await StartAsync();
         using var host = Build(scene, null, services => services
             .Configure<HostOptions>(options => options.ShutdownTimeout = TimeSpan.FromSeconds(shutdownSeconds))
-            .AddScheduledJob<Endless>("/jobs/a", Daily));
+            .AddScheduledJob<Endless>("/jobs/a", Daily, OptionsOf($"StopTimeout={stopTimeout}")));
         await StartHostAsync(scene, host, "/jobs/a");
         scene.AdvanceTo("02:30:05");
 
@@ -144,6 +148,82 @@ public sealed class JobHostTests
         await story.Began.Task.WaitAsync(Patience);
         await host.StopAsync().WaitAsync(Patience);
         log.Dispose();
+    }
+
+    [Fact]
+    public async Task A_job_warns_and_runs_after_two_minutes_if_its_host_never_finishes_starting()
+    {
+        await using var scene = await StartAsync();
+        await scene.StoreAsync(At("02:29"));
+        var (story, log, endOfStart) = (new Story(), new AwaitedLog(), new TaskCompletionSource());
+        using var host = Build(scene, story, services => services
+            .AddLogging(logging => logging.AddProvider(log))
+            .AddScheduledJob<UntilStop>(JobScene.Path, Daily)
+            .AddHostedService(_ => new Migration(endOfStart.Task, () => scene.Control.GetStatusAsync())));
+        var starting = host.StartAsync();
+        await log.UntilAsync("waits until the application has started");
+        scene.AdvanceTo("02:31:49");
+        Assert.Equal(0, (await scene.Control.GetStatusAsync()).Copies);
+
+        scene.AdvanceTo("02:31:50");
+
+        await story.Began.Task.WaitAsync(Patience);
+        Assert.Contains("has not finished starting", Assert.Single(await log.UntilAsync("its next run is at")));
+        endOfStart.SetResult();
+        await starting;
+        await host.StopAsync().WaitAsync(Patience);
+    }
+
+    [Theory]
+    [InlineData("RunTimeout=90", "RunTimeout is 90 days")]
+    [InlineData("RunTimeout=24:00:00", "RunTimeout is 24 days")]
+    [InlineData("MaxDelay=300", "MaxDelay is 300 days")]
+    [InlineData("StopTimeout=30", "StopTimeout is 30 days")]
+    [InlineData("RunTimeout=23.23:59:59", null)]
+    [InlineData("RunTimeout=10675199.02:48:05.4775807", null)]
+    [InlineData("MaxDelay=10675199.02:48:05.4775807", null)]
+    public async Task A_limit_of_24_days_or_more_is_accepted_with_a_warning_unless_it_is_the_largest_time(
+        string setting, string? warning)
+    {
+        await using var scene = await StartAsync();
+        var log = new AwaitedLog();
+        using var host = Build(scene, null, services => services
+            .AddLogging(logging => logging.AddProvider(log))
+            .AddScheduledJob<Endless>("/jobs/a", Daily, OptionsOf(setting)));
+
+        await StartHostAsync(scene, host, "/jobs/a");
+
+        var warnings = await log.UntilAsync("is the leader");
+        Assert.Equal(warning is null ? 0 : 1, warnings.Count);
+        Assert.All(warnings, line => Assert.Matches($"{warning}.*\"00:00:30\"", line));
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public void A_negative_stop_timeout_is_refused()
+    {
+        var options = OptionsOf("StopTimeout=-00:00:01");
+
+        var refusal = Assert.Throws<ArgumentException>(
+            () => new ServiceCollection().AddScheduledJob<Endless>("/jobs/a", Daily, options));
+
+        Assert.StartsWith("StopTimeout is -00:00:01", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_health_check_shows_a_run_that_hangs_beyond_its_timeout()
+    {
+        await using var scene = await StartAsync();
+        JobWork deaf = (run, leadership, _) => scene.Takes(30)(run, leadership, CancellationToken.None);
+        scene.Start("a", work: deaf, options: new() { RunTimeout = TimeSpan.FromSeconds(3) });
+        using var host = Build(scene, null, services => services.AddHealthChecks().AddScheduledJob(JobScene.Path));
+
+        scene.AdvanceTo("02:30:04");
+
+        var check = (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync())
+            .Entries[JobScene.Path];
+        Assert.Equal(HealthStatus.Degraded, check.Status);
+        Assert.Matches("overdue: .* its timeout passed at 2027-02-05 02:30:03Z", check.Description);
     }
 
     [Fact]
@@ -187,13 +267,12 @@ public sealed class JobHostTests
     [Fact]
     public void Options_bind_from_settings_and_show_only_their_own_names()
     {
-        var settings = new ConfigurationBuilder()
-            .AddCommandLine(["TimeZone=Asia/Tokyo", "MaxDelay=00:05:00", "Attempts=3", "RunTimeout=01:00:00"]).Build();
-
-        var options = settings.Get<JobOptions>();
+        var options = OptionsOf(
+            "TimeZone=Asia/Tokyo", "MaxDelay=00:05:00", "Attempts=3", "RunTimeout=01:00:00", "StopTimeout=00:00:20");
 
         Assert.Equal(
-            "JobOptions { TimeZone = Asia/Tokyo, MaxDelay = 00:05:00, Attempts = 3, RunTimeout = 01:00:00 }",
+            "JobOptions { TimeZone = Asia/Tokyo, MaxDelay = 00:05:00, Attempts = 3, RunTimeout = 01:00:00, "
+                + "StopTimeout = 00:00:20 }",
             $"{options}");
         Assert.DoesNotContain("Bound", JsonSerializer.Serialize(options), StringComparison.Ordinal);
     }
@@ -226,6 +305,9 @@ public sealed class JobHostTests
             Directory.Delete(directory, recursive: true);
         }
     }
+
+    private static JobOptions? OptionsOf(params string[] settings) =>
+        new ConfigurationBuilder().AddCommandLine(settings).Build().Get<JobOptions>();
 
     private static IHost Build(JobScene scene, Story? story, Action<IServiceCollection> addJobs)
     {
@@ -318,6 +400,41 @@ public sealed class JobHostTests
         }
 
         public void Dispose() => _released.TrySetResult();
+    }
+
+    /// <summary>Lets a test wait for the lines of a job, which are written in the background.</summary>
+    private sealed class AwaitedLog : ILoggerProvider, ILogger
+    {
+        private readonly Channel<(LogLevel Level, string Text)> _lines = Channel.CreateUnbounded<(LogLevel, string)>();
+
+        /// <summary>Reads on until a line contains the text, and returns the warnings on the way.</summary>
+        public async Task<List<string>> UntilAsync(string text)
+        {
+            var warnings = new List<string>();
+            while (true)
+            {
+                var line = await _lines.Reader.ReadAsync().AsTask().WaitAsync(Patience);
+                if (line.Text.Contains(text, StringComparison.Ordinal))
+                    return warnings;
+                if (line.Level == LogLevel.Warning)
+                    warnings.Add(line.Text);
+            }
+        }
+
+        public ILogger CreateLogger(string categoryName) =>
+            categoryName == JobLogMessages.Category ? this : NullLogger.Instance;
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception,
+            Func<TState, Exception?, string> formatter) =>
+            _lines.Writer.TryWrite((logLevel, formatter(state, exception)));
+
+        public void Dispose() => _lines.Writer.TryComplete();
     }
 
     private sealed class Endless : IScheduledJob

@@ -37,6 +37,30 @@ public sealed class JobRecordTests
         Assert.True(JsonNode.DeepEquals(JsonNode.Parse(stored), JsonNode.Parse(record.ToBytes())));
     }
 
+    // Version 0.2.1724 writes no failuresBefore, and reads no other format than quoll-job/1.
+    [Theory]
+    [InlineData("succeeded", 0)]
+    [InlineData("running", 0)]
+    [InlineData("failed", 1)]
+    public async Task A_record_without_a_count_of_failures_counts_its_last_run_and_a_pause_changes_only_its_format(
+        string outcome, int failures)
+    {
+        await using var scene = await StartAsync();
+        var stored = JsonNode.Parse($$"""
+            { {{Head}}, {{Next}},
+              "last":{"due":"2027-02-04T02:30:00Z","attempt":1,"token":"7","outcome":"{{outcome}}"} }
+            """)!;
+        await scene.Admin.PutAsync(RecordPath, stored.ToJsonString());
+
+        Assert.Equal(failures, (await scene.Control.PauseAsync()).Failures);
+        var paused = JsonNode.Parse((await scene.Admin.GetAsync(RecordPath)).Data)!;
+        await scene.Control.ResumeAsync();
+
+        Assert.True(JsonNode.DeepEquals(stored, JsonNode.Parse((await scene.Admin.GetAsync(RecordPath)).Data)));
+        stored["format"] = "quoll-job/1-paused";
+        Assert.True(JsonNode.DeepEquals(stored, paused));
+    }
+
     [Theory]
     [InlineData("running")]
     [InlineData("succeeded")]

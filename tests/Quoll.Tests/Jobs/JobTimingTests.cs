@@ -1,3 +1,4 @@
+using System.Globalization;
 using Quoll.Jobs;
 using static Quoll.Tests.Jobs.JobScene;
 
@@ -42,6 +43,25 @@ public sealed class JobTimingTests
         await scene.Zk.Servers[0].StartAsync();
         scene.AdvanceTo("02:31:01");
         Assert.Equal(["a: 02:31 #1 at 02:31:00"], scene.Starts);
+    }
+
+    [Theory]
+    [InlineData("01:00:00", null, "(maximum delay: 1 hour, run timeout: none)")]
+    [InlineData("300", "3", "(maximum delay: 300 days, run timeout: 3 days)")]
+    [InlineData("01:30:00", "00:01:01.5", "(maximum delay: 90 minutes, run timeout: 61.5 seconds)")]
+    public async Task The_first_line_names_both_limits_with_their_units(string delay, string? timeout, string limits)
+    {
+        await using var scene = await StartAsync();
+        var options = new JobOptions
+        {
+            MaxDelay = TimeSpan.Parse(delay, CultureInfo.InvariantCulture),
+            RunTimeout = timeout is null ? null : TimeSpan.Parse(timeout, CultureInfo.InvariantCulture),
+        };
+
+        var copy = scene.Start("a", options: options);
+
+        Assert.Contains(limits, copy.Logged("").First().Message, StringComparison.Ordinal);
+        Assert.Single(copy.Logged("This instance is the leader"));
     }
 
     [Fact]

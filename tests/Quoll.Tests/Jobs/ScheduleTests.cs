@@ -96,8 +96,26 @@ public sealed class ScheduleTests
     [InlineData("0 10 * * 2-6", null)]
     [InlineData("0 10 ? * MON#2", null)]
     [InlineData("0 10 ? * */2", null)]
+    [InlineData("0 10 * * MON/2", null)]
+    [InlineData("0 0 10 ? JAN/2 MON", null)]
     public void A_warning_names_the_days_of_a_schedule_that_may_be_Quartzs(string schedule, string? days) =>
         Assert.Equal(days, ScheduleParser.Parse(schedule, "UTC").Warning?.Split(" Quartz")[0]);
+
+    [Theory]
+    [InlineData("0 0 9 ? * MON/2", "MON,WED,FRI,SUN")]
+    [InlineData("0 0 9 * FEB sat/2", "SAT")]
+    [InlineData("0 0 9 ? * TUE,FRI/2", "TUE,FRI,SUN")]
+    [InlineData("0 0 9 ? * THU/1", "THU,FRI,SAT,SUN")]
+    [InlineData("0 0 9 ? * MON-FRI/2", "MON,WED,FRI")]
+    public void A_step_behind_a_named_weekday_warns_and_names_the_days(string text, string days)
+    {
+        var schedule = ScheduleParser.Parse(text, "UTC");
+
+        Assert.Matches($@"^It runs every week on {days}\. .* cannot count weeks", schedule.Warning);
+        var named = ScheduleParser.Parse($"{text[..text.LastIndexOf(' ')]} {days}", "UTC");
+        Assert.Equal(TimesOf(named, Year).Take(20), TimesOf(schedule, Year).Take(20));
+        Assert.Null(named.Warning);
+    }
 
     [Theory]
     [InlineData("UTC+8", "Etc/GMT-8")]
