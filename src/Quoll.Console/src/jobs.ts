@@ -1,4 +1,4 @@
-import { clock, plural, time } from './words';
+import { clock, count, time } from './words';
 
 // What the record of a scheduled job says. The alerts are those of quoll cron.
 
@@ -9,6 +9,8 @@ export interface JobRun {
   outcome: string;
   detail: string;
   started: number | null;
+  /** The start plus the run's timeout; null without a timeout. */
+  deadline: number | null;
 }
 
 export interface JobRecord {
@@ -54,14 +56,14 @@ export function recordOf(data: Json): JobRecord | null {
   const outcome = String(run.outcome),
     hasSucceeded = due === null || outcome === 'succeeded';
   const [by, detail] = [String(run.by ?? 'unknown'), String(run.detail ?? '')];
+  const [started, deadline] = [timeOf(run.started), timeOf(run.deadline)];
   return {
     schedule: String(data.schedule),
     timeZone: String(data.timeZone),
     isPaused: data.format === FORMATS[1],
     next,
     lastSuccess: timeOf(data.lastSuccess),
-    last:
-      due === null ? null : { due, attempt: Number(run.attempt), by, outcome, detail, started: timeOf(run.started) },
+    last: due === null ? null : { due, attempt: Number(run.attempt), by, outcome, detail, started, deadline },
     failures: hasSucceeded ? 0 : (Number(run.failuresBefore) || 0) + (outcome === 'running' ? 0 : 1),
   };
 }
@@ -74,10 +76,13 @@ export function alertsOf({ copies, record }: Job, now: number): JobAlert[] {
   if (isPaused) alerts.push({ word: 'paused', text: 'It is paused, and skips its times.' });
   if (failures > 0) {
     const word = last?.outcome === 'running' ? 'failing' : String(last?.outcome);
-    alerts.push({ word, text: `${plural(failures, 'run')} in a row did not succeed.` });
+    const one = word === 'failing' ? 'The previous run' : 'The last run';
+    alerts.push({ word, text: `${failures === 1 ? one : `${count(failures)} runs in a row`} did not succeed.` });
   }
   if (copies === 0) alerts.push({ word: 'no instance', text: 'No instance is ready to run it.' });
-  if (!isPaused && now - next > MAX_OVERDUE)
+  if (last?.outcome === 'running' && last.deadline !== null && now > last.deadline)
+    alerts.push({ word: 'overdue', text: `Its run has not ended ${time(now - last.deadline)} after its timeout.` });
+  else if (!isPaused && now - next > MAX_OVERDUE)
     alerts.push({ word: 'overdue', text: `Its next run is ${time(now - next)} late.` });
   return alerts;
 }

@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { alertsOf, recordOf } from '../src/jobs';
 import { meaningOf } from '../src/meaning';
 
-const NOW = Date.parse('2027-02-05T12:00:00Z');
+const NOW = Date.parse('2027-02-05T12:00:00Z'),
+  PASSED = '2027-02-05T11:59:59Z';
 const stored = (last: object | undefined, more: object = {}) => ({
   format: 'quoll-job/1',
   schedule: '30 2 * * *',
@@ -21,11 +22,25 @@ test.each([
   [stored({ outcome: 'succeeded' }), 0, ['no instance']],
   [stored({ outcome: 'running' }, { next: '2027-02-05T11:49:00Z' }), 1, ['overdue']],
   [stored(undefined, { format: 'quoll-job/1-paused', next: '2027-02-05T02:30:00Z' }), 1, ['paused']],
+  [stored({ outcome: 'running', deadline: '2027-02-05T12:00:00Z' }), 1, []],
+  [stored({ outcome: 'running', deadline: PASSED }), 1, ['overdue']],
+  [stored({ outcome: 'running', deadline: PASSED }, { next: '2027-02-05T11:49:00Z' }), 1, ['overdue']],
+  [stored({ outcome: 'running', deadline: PASSED }, { format: 'quoll-job/1-paused' }), 1, ['paused', 'overdue']],
+  [stored({ outcome: 'succeeded', deadline: PASSED }), 1, []],
   [stored(undefined, { format: 'quoll-job/2' }), 1, ['unreadable']],
   [stored(undefined, { next: 7 }), 1, ['unreadable']],
 ])('a job has the alerts of the shell: %j', (data, copies, words) => {
   const alerts = alertsOf({ path: '/jobs/a', copies, record: recordOf(data) }, NOW);
   expect(alerts.map(alert => alert.word)).toEqual(words);
+});
+
+test.each([
+  [{ outcome: 'failed' }, 'The last run did not succeed.'],
+  [{ outcome: 'running', failuresBefore: 1 }, 'The previous run did not succeed.'],
+  [{ outcome: 'failed', failuresBefore: 1 }, '2 runs in a row did not succeed.'],
+])('only several failures are called a row: %j', (last, text) => {
+  const alerts = alertsOf({ path: '/jobs/a', copies: 1, record: recordOf(stored(last)) }, NOW);
+  expect(alerts.map(alert => alert.text)).toEqual([text]);
 });
 
 test('the page of znodes explains a record', () => {
