@@ -165,6 +165,7 @@ export interface Overview {
   votes: Votes | null;
   hasQuorum: boolean | null;
   takesChanges: boolean;
+  certificate: string | null;
 }
 
 export interface Owner {

@@ -19,7 +19,7 @@ import { addressOf, PAGES, placeOf, type Place } from './route';
 import { ChangesAreOff, Switch } from './switch';
 import { useAnswer } from './useAnswer';
 import { plural } from './words';
-import { signOut, stopWriting, useUser, whenWriting } from './writing';
+import { setCertificate, signOut, stopWriting, useUser, whenWriting } from './writing';
 
 const OFTEN = 2000,
   SELDOM = 5000;
@@ -77,6 +77,9 @@ export function App() {
   const servers = data?.servers ?? [],
     stale = data && whyStale(data),
     isReadOnly = data?.takesChanges === false;
+  const certificate = data?.certificate ?? null,
+    viewer = user.name || certificate;
+  useEffect(() => setCertificate(certificate), [certificate]);
   // The charts begin with what the server remembers. Without an answer they begin now.
   useEffect(() => {
     firstSight
@@ -135,11 +138,13 @@ export function App() {
           </a>
         ))}
         <div class="foot">
-          <span class="second cut">{user.name ? `${user.until ? 'Editing' : 'Signed in'} as ${user.name}` : 'Not signed in'}</span>
+          <span class="second cut" title={viewer ?? undefined}>
+            {viewer ? `${user.until ? 'Editing' : 'Signed in'} as ${viewer}` : 'Not signed in'}
+          </span>
           <button class="link" onClick={() => (user.until ? stopWriting() : whenWriting())}>
             {user.until ? 'Stop editing' : 'Enable editing…'}
           </button>
-          {user.name && (
+          {user.name && user.name !== certificate && (
             <button class="link" onClick={signOut}>
               Sign out
             </button>

@@ -11,7 +11,8 @@ const MINUTE = 60_000;
 export function Band({ server, stale }: { server: string; stale: string | null }) {
   useTick();
   const { forMs, heard } = silence(),
-    { name, isKnown, until, wasSignedOut } = useUser();
+    { name, isKnown, until, wasSignedOut, certificate } = useUser(),
+    viewer = certificate ?? 'anonymous';
   return (
     <div class="band" role="status">
       {forMs >= SILENT_AFTER && heard > 0 && (
@@ -32,7 +33,7 @@ export function Band({ server, stale }: { server: string; stale: string | null }
       )}
       {wasSignedOut && (
         <p>
-          The server has signed you out. You are anonymous again. <button onClick={closeNotice}>Close</button>
+          The server has signed you out. You are {viewer} again. <button onClick={closeNotice}>Close</button>
         </p>
       )}
       {name && !isKnown && (

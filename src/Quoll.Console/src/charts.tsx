@@ -45,6 +45,8 @@ interface ChartProps {
   /** The server whose numbers are shown; empty for the ensemble's. */
   chosen: string;
   pointed: number | null;
+  /** How many servers report numbers now. */
+  reporting: number;
 }
 
 /** The value nearest to a time; without a time, the newest. */
@@ -53,7 +55,7 @@ function valueAt(line: Point[], at: number | null) {
   return line.reduce((best, point) => (Math.abs(point.at - at) <= Math.abs(best.at - at) ? point : best)).value;
 }
 
-function Chart({ title, measure, words, by, link, history, names, chosen, pointed }: ChartProps & Kind) {
+function Chart({ title, measure, words, by, link, history, names, chosen, pointed, reporting }: ChartProps & Kind) {
   const span = spanOf(history),
     from = (history.at(-1)?.at ?? 0) - span;
   const { lines, paths, top } = useMemo(() => {
@@ -68,7 +70,7 @@ function Chart({ title, measure, words, by, link, history, names, chosen, pointe
       shown.map(line => valueAt(line, at)),
       by,
     );
-  const ensemble = known < names.length ? `${by} (data from only ${known} of ${names.length} servers)` : by,
+  const ensemble = known === reporting ? by : `${by} of ${known}`,
     scope = chosen ? shortNames(names)(chosen) : ensemble;
   return (
     <figure class={chosen ? 'chart focused' : 'chart'}>
@@ -97,7 +99,9 @@ function Chart({ title, measure, words, by, link, history, names, chosen, pointe
   );
 }
 
-export function Charts({ history, names, chosen, marked }: Omit<ChartProps, 'pointed'> & { marked: number | null }) {
+type ChartsProps = Omit<ChartProps, 'pointed' | 'reporting'> & { marked: number | null };
+
+export function Charts({ history, names, chosen, marked }: ChartsProps) {
   const [hovered, point] = useState<number | null>(null);
   const move = (event: PointerEvent) => {
     const plot = (event.target as Element).closest('.plot')?.getBoundingClientRect();
@@ -107,11 +111,17 @@ export function Charts({ history, names, chosen, marked }: Omit<ChartProps, 'poi
     age = marked === null ? Infinity : Math.max(0, (history.at(-1)?.at ?? 0) - marked),
     pointed = hovered ?? (age <= span ? 1 - age / span : null),
     ago = pointed === null ? 0 : (1 - pointed) * span;
+  const reporting = history.at(-1)?.servers.filter(server => server.znodes !== null).length ?? names.length;
   return (
     <section aria-label="Recent metrics">
+      {reporting < names.length && (
+        <p class="second partial">
+          The current values are from only {reporting} of {names.length} servers.
+        </p>
+      )}
       <div class="charts" onPointerMove={move} onPointerLeave={() => point(null)}>
         {CHARTS.map(kind => (
-          <Chart key={kind.title} {...kind} {...{ history, names, chosen, pointed }} />
+          <Chart key={kind.title} {...kind} {...{ history, names, chosen, pointed, reporting }} />
         ))}
       </div>
       <div class="axis">

@@ -2,13 +2,15 @@ import { useEffect, useState } from 'preact/hooks';
 import type { Recipe, Search, Settings, Znode } from './answers';
 import { ask, type Refusal, serverNow } from './api';
 import { bytesOf, textOf } from './data';
-import { alertsOf, isOfJob, type Job, recordOf, runsOf } from './jobs';
+import { alertsOf, isOfJob, type Job, recordOf, rootsOf, runsOf } from './jobs';
 import { readJson } from './meaning';
 import { Facts, ZnodeLink } from './parts';
 import { addressOf, below, encodePath, nameOf, parentOf } from './route';
+import { store, stored } from './stored';
 import { quoted } from './undo';
 import { useAnswer } from './useAnswer';
 import { clock, plural } from './words';
+import { useUser } from './writing';
 
 const MAX_JOBS = 50,
   READ_EVERY = 10_000;
@@ -18,6 +20,9 @@ export interface Jobs {
   all: Job[];
   /** Says why the list may be incomplete. */
   caveat: string;
+  /** The paths that are searched for jobs without instances. */
+  roots: string[];
+  /** The one of them that the user has chosen. */
   root: string;
   setRoot: (path: string) => void;
 }
@@ -35,15 +40,54 @@ async function readJob(path: string, stop: AbortSignal): Promise<Job | null> {
   return { path, copies, record: recordOf(data) };
 }
 
-/** Finds the jobs with an election, and those below a path: a job without instances has only its record. */
+const PARTIAL = 'The list is partial. To list all jobs, run quoll cron.';
+
+/** Searches once, not on a timer: a subtree may be huge, and a new job is found by its election. */
+function useRecords(roots: string[]) {
+  const [found, set] = useState({ records: [] as string[], caveat: '' });
+  useEffect(() => {
+    const left = new AbortController();
+    const searchAll = async () => {
+      const records: string[] = [];
+      let caveat = '';
+      for (const root of roots) {
+        const question = `search${encodePath(root)}?name=record&limit=${MAX_JOBS}`,
+          answer = await ask<Search>(question, left.signal).catch((why: Refusal) => why);
+        if (left.signal.aborted) return;
+        if ('paths' in answer) {
+          records.push(...answer.paths);
+          // The shortest names come first, so no record follows a longer name.
+          if (answer.withheld || (answer.more && answer.paths.at(-1)?.endsWith('/record'))) caveat = PARTIAL;
+        } else if (answer.code !== 'no-node') caveat = `${root} was not searched. ${answer.message}`;
+      }
+      set({ records, caveat });
+    };
+    searchAll();
+    return () => left.abort();
+  }, [roots.join('\n'), useUser().name]);
+  return found;
+}
+
+const seenJobs = () => stored('jobs')?.split('\n').filter(Boolean) ?? [];
+
+/** An unreadable job stays, because the server may only be slow. A deleted one is forgotten. */
+function remember(jobs: Job[]) {
+  const seen = seenJobs(),
+    paths = jobs.filter(job => job.record || seen.includes(job.path)).map(job => job.path);
+  if (paths.length || seen.length) store('jobs', paths.toSorted().join('\n'));
+}
+
+/** Finds the jobs with an election. A job without instances has only its record, so it is remembered or searched. */
 export function useJobs(recipes: Recipe[], chosen: string): Jobs {
-  const [root, setRoot] = useState('/jobs'),
+  const [root, chooseRoot] = useState(stored('job-root') ?? '/jobs'),
     [all, setAll] = useState<Job[]>([]);
-  const { data, error } = useAnswer<Search>(`search${encodePath(root)}?name=record&limit=${MAX_JOBS}`, 3 * READ_EVERY);
-  const marks = [...(data?.paths ?? []), ...recipes.map(recipe => recipe.path)];
+  const seen = seenJobs(),
+    roots = rootsOf(root, seen),
+    searched = useRecords(roots);
+  const marks = [...searched.records, ...recipes.map(recipe => recipe.path)];
   const found = marks.filter(path => ['record', 'leader'].includes(nameOf(path))).map(parentOf);
   const isRecipe = !chosen || recipes.some(recipe => recipe.path === chosen);
-  const paths = [...new Set(isRecipe ? found : [chosen, ...found])];
+  const paths = [...new Set([...(isRecipe ? [] : [chosen]), ...seen, ...found])];
   useEffect(() => {
     const left = new AbortController();
     let timer = 0;
@@ -52,7 +96,11 @@ export function useJobs(recipes: Recipe[], chosen: string): Jobs {
         ? null
         : await Promise.all(paths.slice(0, MAX_JOBS).map(path => readJob(path, left.signal)));
       if (left.signal.aborted) return;
-      if (jobs) setAll(jobs.filter(job => job !== null));
+      const existing = jobs?.filter(job => job !== null);
+      if (existing) {
+        remember(existing);
+        setAll(existing);
+      }
       timer = window.setTimeout(readAll, READ_EVERY);
     };
     readAll();
@@ -61,14 +109,19 @@ export function useJobs(recipes: Recipe[], chosen: string): Jobs {
       clearTimeout(timer);
     };
   }, [paths.toSorted().join('\n')]);
-  const isCut = paths.length > MAX_JOBS || data?.more || data?.withheld;
-  const caveat = isCut
-    ? 'The list is partial. To list all jobs, run quoll cron.'
-    : error?.code === 'no-node'
-      ? ''
-      : (error?.message ?? '');
+  const caveat = paths.length > MAX_JOBS ? PARTIAL : searched.caveat;
+  const setRoot = (path: string) => {
+    store('job-root', path);
+    chooseRoot(path);
+  };
   const isWell = (job: Job) => +!alertsOf(job, serverNow()).length;
-  return { all: all.toSorted((a, b) => isWell(a) - isWell(b) || (a.path < b.path ? -1 : 1)), caveat, root, setRoot };
+  return {
+    all: all.toSorted((a, b) => isWell(a) - isWell(b) || (a.path < b.path ? -1 : 1)),
+    caveat,
+    roots,
+    root,
+    setRoot,
+  };
 }
 
 export function JobList({ jobs, chosen }: { jobs: Jobs; chosen: string | undefined }) {
@@ -103,6 +156,10 @@ export function JobList({ jobs, chosen }: { jobs: Jobs; chosen: string | undefin
           onChange={event => jobs.setRoot(`/${event.currentTarget.value.replace(/^\/+|\/+$/g, '')}`)}
         />
       </label>
+      <p class="job-note third">
+        A job without instances is listed only if this browser has seen it, or if it is below{' '}
+        {new Intl.ListFormat('en', { type: 'disjunction' }).format(jobs.roots)}.
+      </p>
     </section>
   );
 }
@@ -123,7 +180,7 @@ export function JobDetail({ job }: { job: Job }) {
       <div>
         <p class="path">
           <a class="back link" href={addressOf('recipes')}>
-            ‹ Locks
+            ‹ Locks and jobs
           </a>
           <ZnodeLink path={path} />
         </p>

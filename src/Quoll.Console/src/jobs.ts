@@ -1,3 +1,4 @@
+import { below, parentOf } from './route';
 import { clock, count, time } from './words';
 
 // What the record of a scheduled job says. The alerts are those of quoll cron.
@@ -85,6 +86,15 @@ export function alertsOf({ copies, record }: Job, now: number): JobAlert[] {
   else if (!isPaused && now - next > MAX_OVERDUE)
     alerts.push({ word: 'overdue', text: `Its next run is ${time(now - next)} late.` });
   return alerts;
+}
+
+const MAX_ROOTS = 5;
+
+/** Where to search for jobs: the chosen path, and beside known jobs. Only the user may choose the whole tree. */
+export function rootsOf(chosen: string, jobs: string[]): string[] {
+  const roots = [...new Set([chosen, ...jobs.map(parentOf).filter(parent => parent !== '/')])];
+  const isCovered = (path: string) => roots.some(root => root !== path && path.startsWith(below(root, '')));
+  return roots.filter(root => !isCovered(root)).slice(0, MAX_ROOTS);
 }
 
 /** The last and the next run, in one line. */

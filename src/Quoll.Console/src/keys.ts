@@ -1,25 +1,11 @@
 import { useEffect, useRef } from 'preact/hooks';
+import { store, stored } from './stored';
 
 // Single keys can be switched off, for those who speak to their computer (WCAG 2.1.4). The browser remembers it, if it may.
 
-const KEY = 'quoll.single-keys';
-let areOn = true;
-try {
-  areOn = localStorage.getItem(KEY) !== 'off';
-} catch {
-  /* Without storage they are on. */
-}
+export const areKeysOn = () => stored('single-keys') !== 'off';
 
-export const areKeysOn = () => areOn;
-
-export function switchKeys() {
-  areOn = !areOn;
-  try {
-    localStorage.setItem(KEY, areOn ? 'on' : 'off');
-  } catch {
-    /* Then it holds until the page is closed. */
-  }
-}
+export const switchKeys = () => store('single-keys', areKeysOn() ? 'off' : 'on');
 
 export const isTyping = (event: Event) => (event.target as Element).closest?.('input, textarea, select') !== null;
 
@@ -30,7 +16,8 @@ export function useKey(key: string, action: (() => void) | null) {
   useEffect(() => {
     const press = (event: KeyboardEvent) => {
       const isPlain = !event.ctrlKey && !event.metaKey && !event.altKey;
-      if (event.key !== key || !isPlain || !areOn || !now.current || isTyping(event) || document.querySelector('dialog')) return;
+      if (event.key !== key || !isPlain || !areKeysOn()) return;
+      if (!now.current || isTyping(event) || document.querySelector('dialog')) return;
       event.preventDefault();
       now.current();
     };

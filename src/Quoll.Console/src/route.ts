@@ -3,7 +3,7 @@
 export const PAGES = [
   ['overview', 'Overview'],
   ['znodes', 'Znodes'],
-  ['recipes', 'Locks'],
+  ['recipes', 'Locks and jobs'],
   ['sessions', 'Sessions'],
   ['changes', 'Changes'],
   ['servers', 'Servers'],

@@ -7,8 +7,9 @@ export const UNKNOWN = 'No ACL entry matches this user name and password. Check 
 
 /** Signs in, and does what shall follow. */
 export function SignIn({ action = 'Sign in', next }: { action?: string; next?: () => Promise<void> }) {
-  const { name, isKnown } = useUser(),
-    [typed, type] = useState(name),
+  const { name, isKnown, certificate } = useUser(),
+    [wantsPassword, askPassword] = useState(!isKnown),
+    [typed, type] = useState(name === certificate ? '' : name),
     [password, setPassword] = useState(''),
     [trouble, say] = useState('');
   const submit = async (event: Event, user: string | null = typed) => {
@@ -22,6 +23,27 @@ export function SignIn({ action = 'Sign in', next }: { action?: string; next?: (
       say((refusal as Refusal).message);
     }
   };
+  const warning = (trouble || !isKnown) && (
+    <p class="warn" role="alert">
+      {trouble || UNKNOWN}
+    </p>
+  );
+  if (certificate && !wantsPassword)
+    return (
+      <>
+        <div class="tools">
+          {next && (
+            <button class="button main" autofocus onClick={event => submit(event, null)}>
+              {action}
+            </button>
+          )}
+          <button class="link" onClick={() => askPassword(true)}>
+            Sign in as another user…
+          </button>
+        </div>
+        {warning}
+      </>
+    );
   return (
     <form class="sign-in" onSubmit={submit}>
       <label>
@@ -39,16 +61,7 @@ export function SignIn({ action = 'Sign in', next }: { action?: string; next?: (
         />
       </label>
       <button class="button main">{action}</button>
-      {location.protocol === 'https:' && (
-        <button class="button" type="button" onClick={event => submit(event, null)}>
-          Use my certificate
-        </button>
-      )}
-      {(trouble || !isKnown) && (
-        <p class="warn" role="alert">
-          {trouble || UNKNOWN}
-        </p>
-      )}
+      {warning}
       <p class="third">The page sends the password once, and does not keep it.</p>
     </form>
   );

@@ -7,16 +7,18 @@ import { startWriting, stayReading, useUser } from './writing';
 
 /** The deliberate step from reading to writing. */
 export function Switch() {
-  const { name, isKnown } = useUser(),
+  const { name, isKnown, certificate } = useUser(),
     [refusal, refuse] = useState<Refusal | null>(null);
   const start = () => startWriting().catch(refuse);
+  const hasPassword = name !== '' && name !== certificate && isKnown,
+    owner = hasPassword ? name : certificate;
   return (
     <Dialog title="Enable editing for 15 minutes" close={stayReading}>
       <p class="second">
-        {!name && 'Sign in as a user who appears in an ACL, or as the superuser. '}You will have the same permissions as
-        a client that logs in as {isKnown && name ? name : 'that user'}.
+        {!name && !certificate && 'Sign in as a user who appears in an ACL, or as the superuser. '}You will have the
+        same permissions as a client that logs in as {owner ?? 'that user'}.
       </p>
-      {name && isKnown ? (
+      {hasPassword ? (
         <div class="tools">
           <button class="button main" autofocus onClick={start}>
             Enable editing
@@ -28,7 +30,7 @@ export function Switch() {
       ) : (
         <SignIn action="Enable editing" next={start} />
       )}
-      {!(name && isKnown) && (
+      {!owner && (
         <p class="third">
           If you ran <code>quoll serve --ensemble 3</code>, sign in as <code>super</code> with the password in{' '}
           <code>quoll-data/ensemble-3/superuser-password</code>.

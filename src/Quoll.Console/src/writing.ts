@@ -6,6 +6,8 @@ import { hasToken, onNewToken, Refusal, send, serverNow, setToken } from './api'
 
 export interface User {
   name: string;
+  /** The subject of the browser's certificate. Its permissions need no sign-in, and add to those of a password. */
+  certificate: string | null;
   /** No ACL names this user, so the password may be wrong. */
   isKnown: boolean;
   /** The server's time until which this user may change things, or 0. */
@@ -16,8 +18,8 @@ export interface User {
   waiting: (() => void) | null;
 }
 
-const ANYONE: User = { name: '', isKnown: true, until: 0, wasSignedOut: false, waiting: null };
-let user = ANYONE,
+const SIGNED_OUT = { name: '', isKnown: true, until: 0, wasSignedOut: false, waiting: null };
+let user: User = { ...SIGNED_OUT, certificate: null },
   timer = 0;
 const listeners = new Set<() => void>();
 
@@ -29,7 +31,7 @@ function set(change: Partial<User>) {
 }
 
 onNewToken(() => {
-  if (!hasToken() && user.name) set({ ...ANYONE, waiting: user.waiting, wasSignedOut: true });
+  if (!hasToken() && user.name) set({ ...SIGNED_OUT, waiting: user.waiting, wasSignedOut: true });
 });
 
 export function useUser(): User {
@@ -45,6 +47,8 @@ export function useUser(): User {
   return user;
 }
 
+export const setCertificate = (certificate: string | null) => set({ certificate });
+
 /** Sends the password once. From then on a token stands for it. Without a name, the user is the owner of the browser's certificate. */
 export async function signIn(name: string | null, password: string) {
   const answer = await send<SignIn>('POST', 'sign-in', { user: name, password });
@@ -56,7 +60,7 @@ export function signOut() {
   send('DELETE', 'sign-in').catch(() => {
     /* The server forgets the token by itself. */
   });
-  set(ANYONE);
+  set(SIGNED_OUT);
   setToken('');
 }
 

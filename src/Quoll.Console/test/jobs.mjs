@@ -5,7 +5,7 @@ const MARKUP = '<b>Exit</b> <img src=x onerror="document.title=1">';
 const due = new Date(Date.now() - 12 * 3_600_000),
   runOf = (outcome, more) => ({ last: { due, started: due, attempt: 1, by: 'web1:412', outcome, ...more } });
 
-export async function checkJobs({ open, visit, check }) {
+export async function checkJobs({ mock, open, visit, check }) {
   setJobs([
     ['archive', 2, { ...runOf('succeeded'), lastSuccess: due }],
     ['billing', 2, runOf('failed', { detail: MARKUP, failuresBefore: 2 })],
@@ -24,6 +24,24 @@ export async function checkJobs({ open, visit, check }) {
   page = await open('#/recipes/jobs/mail%20out');
   const command = await page.textContent('.command:has-text("--server")');
   check('a paused job shows how to resume it', command.startsWith("quoll cron '/jobs/mail out' --resume "), command);
+
+  const searches = () => mock.asked.filter(url => url.includes('/search')).length,
+    before = searches();
+  await page.clock.install();
+  await page.reload();
+  await page.waitForSelector('.item.troubled');
+  await page.clock.fastForward('05:00');
+  await page.waitForTimeout(500);
+  check('jobs are searched once, not on a timer', searches() === before + 1, `${searches() - before} times`);
+
+  await page.fill('.job-root input', 'other/');
+  await page.keyboard.press('Enter');
+  await page.reload();
+  await page.waitForSelector('.item:has-text("/jobs/cleanup")');
+  check(
+    'the field is remembered, and so are the jobs',
+    (await page.textContent('.job-note')).includes('below /other or /jobs.'),
+  );
 
   setJobs(Array.from({ length: 60 }, (_, number) => [`job-${number}`, 1, {}]));
   page = await open('#/recipes');

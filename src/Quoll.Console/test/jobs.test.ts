@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { alertsOf, recordOf } from '../src/jobs';
+import { alertsOf, recordOf, rootsOf } from '../src/jobs';
 import { meaningOf } from '../src/meaning';
 
 const NOW = Date.parse('2027-02-05T12:00:00Z'),
@@ -41,6 +41,16 @@ test.each([
 ])('only several failures are called a row: %j', (last, text) => {
   const alerts = alertsOf({ path: '/jobs/a', copies: 1, record: recordOf(stored(last)) }, NOW);
   expect(alerts.map(alert => alert.text)).toEqual([text]);
+});
+
+test.each([
+  ['/jobs', ['/app/jobs/a', '/app/jobs/b', '/jobs/c'], ['/jobs', '/app/jobs']],
+  ['/jobs', ['/app/a', '/app/jobs/b', '/apples/c'], ['/jobs', '/app', '/apples']],
+  ['/jobs', ['/report'], ['/jobs']],
+  ['/', ['/app/a'], ['/']],
+  ['/jobs', [...'abcdefg'].map(name => `/${name}/job`), ['/jobs', '/a', '/b', '/c', '/d']],
+])('below %s and beside %j, few subtrees are searched, and none twice', (chosen, jobs, roots) => {
+  expect(rootsOf(chosen, jobs)).toEqual(roots);
 });
 
 test('the page of znodes explains a record', () => {

@@ -21,13 +21,13 @@ function overview({ state }) {
     wave = Math.sin(at / 7000);
   const servers = [1, 2, 3].map(id =>
     isLost && id > 1
-      ? { name: `zk${id}:2181`, id, self: false, role: 'silent', why: 'Connection refused' }
+      ? { name: `zk${id}:2181`, id, self: false, role: 'silent', why: 'Connection refused', version: '' }
       : {
           name: `zk${id}:2181`,
           id,
           self: id === 1,
           role: isLost ? 'none' : id === 1 ? 'leader' : 'follower',
-          why: '',
+          why: state === 'many' && id === 2 ? 'its sessionSecretFile differs' : '',
           version: id === 3 ? '3.9.4' : '3.9.5-quoll-0.1.0',
           zxid: `0x1c${(0x4d4f2a91 + Math.round(seconds * 800) - (id === 3 ? 4182 : 0)).toString(16)}`,
           connections: isLost ? 0 : 150 - id * 11,
@@ -86,6 +86,7 @@ function overview({ state }) {
     at,
     self: 'zk1:2181',
     hasQuorum: !isLost,
+    certificate: state === 'certificate' ? 'CN=admin' : null,
     takesChanges: state !== 'read-only',
     votes: { voters: [1, 2, 3], needed: 2 },
     servers: servers.map(server => ({ ...nothing, ...server })),
@@ -268,7 +269,7 @@ function answer(topic, path, query, user, mock) {
   throw new Refused(404, 'no-topic', `There is no /api/v1/${topic}.`);
 }
 
-/** Starts on loopback. `state` may be changed while it runs: well, lost, silent, closed, read-only, empty or many. */
+/** Starts on loopback. `state` may be changed while it runs. The README lists the states. */
 export async function start(port = 0, state = 'well') {
   const mock = { state, asked: [], ended: new Set(), signIns: signIns() };
   const server = createServer(async (request, response) => {

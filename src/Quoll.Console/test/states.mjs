@@ -48,12 +48,32 @@ export async function checkStates({ mock, open, visit, check, screens }) {
     });
   }
 
-  await checkJobs({ open, visit, check });
+  await checkJobs({ mock, open, visit, check });
 
   enter('many');
   page = await open('#/sessions');
   check('a cut list of sessions says so', (await words(page)).includes('Showing 50 of 100,000'));
+  check('a session has its user', (await words(page, 'tbody')).includes('reports'));
+  page = await open('#/overview');
+  check('missing numbers have a reason', (await words(page)).includes('not shown: its sessionSecretFile differs.'));
   await visit('stuck', '#/recipes');
+
+  enter('certificate');
+  await visit('certificate', '#/overview', screens, page => page.click('text=Enable editing…'));
+  page = await open('#/overview');
+  check('the owner of a certificate is named', (await words(page, '.foot')).includes('Signed in as CN=admin'));
+  await page.click('text=Enable editing…');
+  check('and is not asked for a password', !/password|--ensemble/i.test(await words(page, 'dialog')));
+  await page.click('dialog >> text=Sign in as another user…');
+  await page.fill('[name=user]', 'ops');
+  await page.fill('[name=password]', 'secret');
+  await page.keyboard.press('Enter');
+  await page.waitForSelector('text=Editing as ops');
+  await page.click('text=Sign out');
+  await page.click('text=Enable editing…');
+  await page.keyboard.press('Enter');
+  await page.waitForSelector('text=Editing as CN=admin');
+  check('a certificate cannot sign out', !(await words(page, '.foot')).includes('Sign out'));
 
   enter('closed');
   await visit('closed', '#/recipes');

@@ -63,6 +63,13 @@ export function OverviewPage({ answer, history, isSilent }: Props) {
       <Findings data={data} />
       {data.hasQuorum === false && <Recovery />}
       <ServerTable {...{ data, history, chosen, pick }} />
+      {data.servers
+        .filter(server => server.role !== 'silent' && server.why)
+        .map(({ name, why }) => (
+          <p key={name} class="second">
+            The numbers of {short(name)} are not shown: {why.replace(/\.$/, '')}.
+          </p>
+        ))}
       <div class="past">
         {isSeen && <Charts history={history} names={names} chosen={chosen} marked={marked} />}
         {isSeen && <RecentEvents servers={data.servers} short={short} point={mark} />}

@@ -56,14 +56,14 @@ export function RecipesPage({ path, servers, isReadOnly }: { path: string; serve
   if (!data && answer.error)
     return (
       <div class="page">
-        <h1>Locks, elections and groups</h1>
+        <h1>Locks and jobs</h1>
         <Trouble answer={answer} what="the recipes" />
       </div>
     );
   if (data && !all.length && !jobs.all.length && !path)
     return (
       <div class="page">
-        <h1>Locks, elections and groups</h1>
+        <h1>Locks and jobs</h1>
         {caveats.length ? <p class="warn">{caveats.join(' ')}</p> : <Nothing />}
         <JobList jobs={jobs} chosen={undefined} />
       </div>
@@ -71,7 +71,7 @@ export function RecipesPage({ path, servers, isReadOnly }: { path: string; serve
   return (
     <div class={`split ${path ? 'looking' : ''}`}>
       <section class="list" aria-label="Recipes">
-        <h1>Locks, elections and groups</h1>
+        <h1>Locks and jobs</h1>
         <p>{data?.recipes.length ? summaryOf(all, caveats.length > 0) : 'The recipes that clients currently use.'}</p>
         <Trouble answer={answer} what="the recipes" />
         {caveats.length > 0 && <p class="warn">{caveats.join(' ')}</p>}
@@ -108,7 +108,7 @@ const Gone = ({ path, caveats }: { path: string; caveats: string[] }) => (
   <>
     <h2>
       <a class="back link" href={addressOf('recipes')}>
-        ‹ Locks
+        ‹ Locks and jobs
       </a>
       <ZnodeLink path={path} />
     </h2>
@@ -218,7 +218,7 @@ function Detail({ recipe, again, short, isReadOnly }: DetailProps) {
       <div>
         <p class="path">
           <a class="back link" href={addressOf('recipes')}>
-            ‹ Locks
+            ‹ Locks and jobs
           </a>
           <ZnodeLink path={recipe.path} />
         </p>

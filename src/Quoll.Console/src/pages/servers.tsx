@@ -18,7 +18,7 @@ export function ServersPage({ overview }: { overview: Overview | null }) {
   const rows = settingsOf(known),
     differing = rows.filter(row => row.differs),
     shown = isOpen ? rows : known.length > 1 ? differing : rows.filter(row => !row.isDefault);
-  const versions = servers.flatMap(server => server.version ?? []),
+  const versions = servers.flatMap(server => server.version || []),
     differences = [...(new Set(versions).size > 1 ? ['software version'] : []), ...differing.map(row => row.key)];
   const line = (name: string, cell: (server: Server) => ComponentChildren) => <Line {...{ name, servers, cell }} />,
     files = (name: string, cell: (of: Settings) => ComponentChildren) =>
@@ -52,7 +52,7 @@ export function ServersPage({ overview }: { overview: Overview | null }) {
             </thead>
             <tbody>
               {servers.length > 1 && line('Id', ({ id }) => id)}
-              {line('Version', ({ version }) => version && <span class={isOdd(version, versions) ? 'warn' : ''}>{version}</span>)}
+              {line('Version', ({ version }) => (version ? versionOf(version, versions) : null))}
               {line('Uptime', ({ uptimeMs }) => (uptimeMs === null ? null : time(uptimeMs)))}
               {line('Znodes', ({ znodes }) => (znodes === null ? null : count(znodes)))}
               {line('Last transaction', ({ zxid }) => zxid && <code>{zxid}</code>)}
@@ -111,6 +111,8 @@ function titleOf(servers: number, compared: number, differences: number) {
       : '';
   return plural(servers, 'server') + verdict;
 }
+
+const versionOf = (one: string, all: string[]) => <span class={isOdd(one, all) ? 'warn' : ''}>{one}</span>;
 
 const diskOf = (of: Directory) => <Room free={of.freeBytes} total={of.totalBytes} />;
 

@@ -13,6 +13,7 @@ const PAUSE = 250;
 /** The columns, and how the server calls their order. */
 const COLUMNS: [title: string, sort: string, style?: string][] = [
   ['Client', 'client'],
+  ['User', '', 'wide'],
   ['Role', '', 'wide'],
   ['Server', '', 'wide'],
   ['Requests/s', 'requests', 'num'],
@@ -50,6 +51,7 @@ export function SessionsPage({ id, servers, isStale, isReadOnly }: Props) {
   const chosen = sessions.find(session => session.id === id) ?? single.data?.sessions.find(session => session.id === id);
   const soon = sessions.filter(isFading),
     top = Math.max(1, ...sessions.map(session => session.requestsPerSecond));
+  const hasUsers = sessions.some(session => session.user);
   const title = data && !isStale ? titleOf(data, like, soon.length) : 'Sessions';
   return (
     <div class="drawer">
@@ -79,7 +81,7 @@ export function SessionsPage({ id, servers, isStale, isReadOnly }: Props) {
             <table class="rows">
               <thead>
                 <tr>
-                  {COLUMNS.map(([title, name, style]) => (
+                  {COLUMNS.filter(([title]) => hasUsers || title !== 'User').map(([title, name, style]) => (
                     <th
                       key={title}
                       scope="col"
@@ -93,7 +95,7 @@ export function SessionsPage({ id, servers, isStale, isReadOnly }: Props) {
               </thead>
               <tbody>
                 {sessions.map(session => (
-                  <Row key={session.id} {...{ session, servers, top, isChosen: session === chosen }} />
+                  <Row key={session.id} {...{ session, servers, top, hasUsers, isChosen: session === chosen }} />
                 ))}
               </tbody>
             </table>
@@ -150,10 +152,11 @@ interface RowProps {
   session: Session;
   servers: Server[];
   top: number;
+  hasUsers: boolean;
   isChosen: boolean;
 }
 
-function Row({ session, servers, top, isChosen }: RowProps) {
+function Row({ session, servers, top, hasUsers, isChosen }: RowProps) {
   const weight = isFading(session) ? 'warn' : '';
   const open = (event: Event) => {
     if (!(event.target as Element).closest('a')) location.hash = addressOf('sessions', `/${session.id}`);
@@ -165,6 +168,13 @@ function Row({ session, servers, top, isChosen }: RowProps) {
           {session.client}
         </a>
       </td>
+      {hasUsers && (
+        <td class="wide">
+          <div class="says user" title={session.user ?? undefined}>
+            <span class="cut">{session.user ?? '–'}</span>
+          </div>
+        </td>
+      )}
       <td class="wide">
         <div class="says">
           {session.says[0] ? <Says text={session.says[0]} /> : <span class="third">{session.ephemerals ? 'owns ephemerals' : '–'}</span>}
