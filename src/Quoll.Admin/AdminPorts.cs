@@ -27,7 +27,7 @@ internal sealed class AdminPorts : IAsyncDisposable
         {
             Restart = server.Restart,
             Metrics = network.Metrics,
-            Revoked = certificates.Revoked,
+            Certificates = certificates,
         };
         var settings = subject.Configuration().Admin;
         _snapshot = new SnapshotCommand(subject);

@@ -27,9 +27,9 @@ test_faults_beside_release() {
   build_last_release && test_faults release "$(realpath "${released_program:?}")"
 }
 
-test_jobs_beside_release() {
+test_beside_release() {
   build_last_release && QUOLL_RELEASED_PROGRAM=$(realpath "$released_program") \
-    test_project Quoll.Interop --filter-class '*.ReleasedCopyTests'
+    test_project Quoll.Interop --filter-class '*.ReleasedCopyTests' --filter-class '*.ReleasedConsoleTests'
 }
 
 test_faults_beside_apache() {
@@ -44,7 +44,7 @@ run_part faults-embedded test_faults embedded embedded
 run_part faults-jobs test_job_faults
 if has_last_release; then
   run_part faults-release test_faults_beside_release
-  run_part jobs-release test_jobs_beside_release
+  run_part beside-release test_beside_release
 else
   leave_out "the faults beside the last release" "  because this checkout lacks the commit ${last_release:?}"
 fi

@@ -147,7 +147,7 @@ internal sealed class ApiServer : IDisposable
             Of("difference", asked => differences.ReadAsync(Below(asked), Since(asked), asked.Identities, asked.Left),
                 json.DifferenceAnswer),
             Of("servers", _ => Task.FromResult(settings.Read()), json.SettingsAnswer),
-            Of("ensemble", asked => settings.ReadAllAsync(asked.Left), json.EnsembleAnswer),
+            Of("ensemble", asked => settings.ReadAllAsync(asked.Identities, asked.Left), json.EnsembleAnswer),
         ];
 
         Task<ChangesAnswer> NewestAsync(ApiRequest asked) => changes.ReadAsync(

@@ -78,7 +78,7 @@ internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, Other
         var shown = (await ShownAsync(found, below, identities, stop)).ConvertAll(Describe);
         var read = new ChangesAnswer(reachesBack, next is not null, next?.ToString(), shown, found.Count - shown.Count);
         var elsewhere = await others.FindSessionsAsync(
-            read.Changes.Select(each => each.Session).Where(id => !clients.Contains(id)), stop);
+            read.Changes.Select(each => each.Session).Where(id => !clients.Contains(id)), identities, stop);
         return read with
         {
             Changes = [.. read.Changes.Select(each => each with

@@ -15,7 +15,8 @@ internal sealed class LoadReader(PeerLoop loop, OtherServers others, Overview ov
     public async Task<LoadAnswer> ReadAsync(int limit, ProvedIdentity[] identities, CancellationToken stop)
     {
         var own = await ReadOwnAsync(limit, identities);
-        var (answers, unasked) = await others.AskAsync($"load?limit={limit}", PeerJson.Default.LoadAnswer, stop);
+        var (answers, unasked) =
+            await others.AskAsync($"load?limit={limit}", identities, PeerJson.Default.LoadAnswer, stop);
         var all = LoadRows.Merge([(overview.OwnName, own), .. answers], limit);
 
         // An ACL may allow this machine more than the caller.

@@ -3,6 +3,7 @@ using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Quoll.Admin.Shapes;
+using Quoll.Core.Access;
 using Quoll.Server.Config;
 using Quoll.Server.Status;
 using Quoll.Tools.StatusClient;
@@ -12,10 +13,10 @@ using Member = Quoll.Core.Quorum.Member;
 namespace Quoll.Admin.Api;
 
 /// <summary>
-/// Asks the other servers of the ensemble at their ports for clients. It asks as anyone: no password or identity
-/// travels between servers.
+/// Asks the other servers of the ensemble at their ports for clients. No password or name of a user travels between
+/// servers.
 /// </summary>
-internal sealed class OtherServers(Func<ServerConfig> configuration, ServerQuestions questions)
+internal sealed class OtherServers(Func<ServerConfig> configuration, MemberRoutes routes)
 {
     private const int MaxSessions = 200;
     private const int Fresh = 2000;
@@ -25,10 +26,6 @@ internal sealed class OtherServers(Func<ServerConfig> configuration, ServerQuest
 
     private readonly ConcurrentDictionary<long, (long Until, Task<Found> Found)> _known = new();
     private readonly ConcurrentDictionary<long, EventAnswer[]> _events = new();
-
-    /// <summary>Null for a standalone server.</summary>
-    public static ClientAddresses? AddressesIn(ServerConfig config) =>
-        config.Quorum.Ensemble is { } ensemble ? new(ensemble, usesTls: false, config.Listen.Port) : null;
 
     /// <summary>Returns the events of each server, as of its last answer.</summary>
     public async Task<IEnumerable<EventAnswer>> ReadEventsAsync()
@@ -45,15 +42,15 @@ internal sealed class OtherServers(Func<ServerConfig> configuration, ServerQuest
         async Task<IEnumerable<OwnSample>> ReadAsync(Member member)
         {
             var found = await FindAsync(member);
-            var samples = await SendAsync(found.Asked, "hist", ApiJson.Default.IReadOnlyListOwnSample, stop) ?? [];
-            return samples.Select(
+            var samples = await SendAsync(member, found.Asked, "hist", ApiJson.Default.IReadOnlyListOwnSample, stop);
+            return (samples ?? []).Select(
                 sample => sample with { Server = sample.Server with { Name = found.Name, Self = false } });
         }
     }
 
-    /// <summary>Sends a question of the word <c>view</c> to all other servers.</summary>
+    /// <summary>Sends a question of the word <c>view</c> to all other servers, for the user of a console.</summary>
     public async Task<(List<(string Server, T Answer)> Answers, List<UnaskedServer> Unasked)> AskAsync<T>(
-        string question, JsonTypeInfo<T> type, CancellationToken stop)
+        string question, ProvedIdentity[] viewer, JsonTypeInfo<T> type, CancellationToken stop)
         where T : class
     {
         var all = await Task.WhenAll(Members().Select(AskOneAsync));
@@ -63,20 +60,21 @@ internal sealed class OtherServers(Func<ServerConfig> configuration, ServerQuest
 
         async Task<(UnaskedServer From, T? Answer)> AskOneAsync(Member member)
         {
-            var found = await FindAsync(member);
-            var (answer, why) = found.Asked is { } asked
-                ? await questions.ViewAsync(asked, question, type, stop)
-                : (null, AddressesIn(configuration())!.WhyUnknown);
+            var (found, route) = (await FindAsync(member), routes.To(member, viewer));
+            var (answer, why) = found.Asked is { } asked && route.Addresses.Of(member) is not null
+                ? await route.Questions.ViewAsync(asked, question, type, stop)
+                : (null, route.Obstacle);
             return (new UnaskedServer(found.Name, found.Console, why), answer);
         }
     }
 
     /// <summary>Finds the connections of the first 200 of these sessions on the other servers.</summary>
-    public async Task<ILookup<string, SessionAnswer>> FindSessionsAsync(IEnumerable<string> ids, CancellationToken stop)
+    public async Task<ILookup<string, SessionAnswer>> FindSessionsAsync(
+        IEnumerable<string> ids, ProvedIdentity[] viewer, CancellationToken stop)
     {
         var wanted = string.Join(',', ids.Distinct().Take(MaxSessions));
-        var question = $"clients?limit={MaxSessions}&ids={wanted}";
-        var answers = wanted is "" ? [] : (await AskAsync(question, PeerJson.Default.SessionsAnswer, stop)).Answers;
+        var (question, type) = ($"clients?limit={MaxSessions}&ids={wanted}", PeerJson.Default.SessionsAnswer);
+        var answers = wanted is "" ? [] : (await AskAsync(question, viewer, type, stop)).Answers;
         return answers
             .SelectMany(each => each.Answer.Sessions, (each, session) => session with { Server = each.Server })
             .ToLookup(session => session.Id);
@@ -103,11 +101,12 @@ internal sealed class OtherServers(Func<ServerConfig> configuration, ServerQuest
 
     private async Task<Found> AskForConsoleAsync(Member member)
     {
-        if (AddressesIn(configuration())!.Of(member) is not { } address)
+        var route = routes.To(member, viewer: []);
+        if (route.Addresses.Of(member) is not { } address)
             return new Found($"server {member.Id}", null, null);
         var began = Environment.TickCount64;
-        var asked = await AskedServer.AskAsync(address, tls: null, default);
-        var own = await SendAsync(asked, "cnsl", PeerJson.Default.OwnConsole, default);
+        var asked = await route.Questions.AskStateAsync(address, default);
+        var own = await SendAsync(member, asked, "cnsl", PeerJson.Default.OwnConsole, default);
         if (own is not null)
             _events[member.Id] = [.. own.Events.Select(each => each with { Server = address })];
         var found = new Found(address, asked, await UrlOfAsync(own, address));
@@ -117,12 +116,14 @@ internal sealed class OtherServers(Func<ServerConfig> configuration, ServerQuest
     }
 
     // Null if the server does not answer, refuses, or is Apache's. The overview shows that.
-    private async Task<T?> SendAsync<T>(AskedServer? server, string word, JsonTypeInfo<T> type, CancellationToken stop)
+    private async Task<T?> SendAsync<T>(
+        Member member, AskedServer? server, string word, JsonTypeInfo<T> type, CancellationToken stop)
         where T : class
     {
+        var questions = routes.To(member, viewer: []).Questions;
         if (server is not { Answers: true } || !questions.MayBeQuoll(server))
             return null;
-        var (text, _) = await FourLetterWord.AskAsync(server.Server, word, tls: null, stop);
+        var (text, _) = await questions.Send(server.Server, questions.Wrap($"{word}?"), stop);
         try
         {
             return JsonSerializer.Deserialize(text ?? "null", type);

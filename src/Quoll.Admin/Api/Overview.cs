@@ -13,7 +13,7 @@ using Member = Quoll.Core.Quorum.Member;
 namespace Quoll.Admin.Api;
 
 /// <summary>The state of this server, and of the whole ensemble as this server sees it.</summary>
-internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
+internal sealed class Overview(AdminSubject subject, MemberRoutes routes)
 {
     private readonly RecentNumbers _recent = new();
 
@@ -23,7 +23,7 @@ internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
         get
         {
             var config = subject.Configuration();
-            if (OtherServers.AddressesIn(config)?.Of(config.Quorum.Self) is { } address)
+            if (MemberRoutes.PlainAddressesIn(config)?.Of(config.Quorum.Self) is { } address)
                 return address;
 
             // A member that has only a TLS port still has a host.
@@ -54,12 +54,14 @@ internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
         var config = subject.Configuration();
         var own = SurveyedServer.Of(await ReportAsync(OpenFiles.Count(), identities));
         var state = config.Quorum.Ensemble is { } ensemble
-            ? await new EnsembleSurvey(questions, ensemble, config.Listen.Port).CompleteAsync([own], stop)
+            ? await new EnsembleSurvey(ensemble, member => routes.To(member, identities), Task.FromResult)
+                .CompleteAsync([own], stop)
             : new EnsembleState([own]);
         return new OverviewAnswer(
             PeerLoop.WallClock, own.Answer.Name, state.Headline, [.. state.Findings.Select(ToAnswer)],
-            [.. state.Servers.Select(each => each.Answer).OrderBy(server => server.Id)])
+            [.. state.Servers.Select(ToAnswer).OrderBy(server => server.Id)])
         {
+            Certificate = Array.Find(identities, identity => identity.Scheme == "x509")?.Name,
             HasQuorum = state.HasQuorum,
             TakesChanges = config.Admin.TakesChanges,
             Votes = config.Quorum.Ensemble is { IsPlain: true, Voters: { Count: > 1 } voters }
@@ -108,6 +110,11 @@ internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
         let name = reading.Metric.Name
         where reading.Metric.Kind != MetricKind.Text && !name.EndsWith("_per_namespace", StringComparison.Ordinal)
         select ($"zk_{name}", (double)reading.Number));
+
+    private static ServerAnswer ToAnswer(SurveyedServer server) =>
+        server is { Answer: { Serves: true, IsAsked: true }, Numbers: null }
+            ? server.Answer with { Why = server.Refusal }
+            : server.Answer;
 
     private static FindingAnswer ToAnswer((string Server, Finding Finding) found) =>
         new(found.Finding.Weight, found.Server, found.Finding.What, found.Finding.Advice);

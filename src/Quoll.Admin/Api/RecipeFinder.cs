@@ -19,7 +19,8 @@ internal sealed class RecipeFinder(PeerLoop loop, OtherServers others, Overview 
 
         // If they are too many, the holders and the next in each queue matter most.
         var missing = here.Recipes.SelectMany(recipe => recipe.Members.Index()).Where(each => each.Item.Client is null);
-        var found = await others.FindSessionsAsync(missing.OrderBy(each => each.Index).Select(each => each.Item.Session), stop);
+        var found = await others.FindSessionsAsync(
+            missing.OrderBy(each => each.Index).Select(each => each.Item.Session), identities, stop);
         return here with { Recipes = [.. here.Recipes.Select(recipe => recipe with { Members = [.. recipe.Members.Select(Complete)] })] };
 
         RecipeMember Complete(RecipeMember member) => found[member.Session].FirstOrDefault() is { } session

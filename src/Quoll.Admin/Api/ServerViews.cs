@@ -1,5 +1,4 @@
 using Quoll.Admin.Http;
-using Quoll.Tools.Survey;
 
 namespace Quoll.Admin.Api;
 
@@ -8,9 +7,9 @@ internal sealed class ServerViews : IAsyncDisposable
 {
     public ServerViews(AdminSubject subject)
     {
-        var questions = new ServerQuestions(tls: null);
-        Others = new OtherServers(subject.Configuration, questions);
-        Overview = new Overview(subject, questions);
+        var routes = new MemberRoutes(subject);
+        Others = new OtherServers(subject.Configuration, routes);
+        Overview = new Overview(subject, routes);
         History = new NumberHistory(Others, Overview);
         Recipes = new RecipeFinder(subject.Loop, Others, Overview);
         Sessions = new SessionList(subject.Loop, Recipes, Others, Overview);

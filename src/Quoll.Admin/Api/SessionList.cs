@@ -23,8 +23,9 @@ internal sealed class SessionList(PeerLoop loop, RecipeFinder recipes, OtherServ
     public async Task<SessionsAnswer> ReadAsync(SessionQuery query, ProvedIdentity[] identities, CancellationToken stop)
     {
         var own = await ReadOwnAsync(query);
-        var question = $"clients?like={Uri.EscapeDataString(query.Like)}&sort={query.Sort}&limit={query.Limit}";
-        var (answers, unasked) = await others.AskAsync(question, PeerJson.Default.SessionsAnswer, stop);
+        var (like, sort) = (Uri.EscapeDataString(query.Like), Uri.EscapeDataString(query.Sort));
+        var question = $"clients?like={like}&sort={sort}&limit={query.Limit}";
+        var (answers, unasked) = await others.AskAsync(question, identities, PeerJson.Default.SessionsAnswer, stop);
         var all = answers.SelectMany(each => each.Answer.Sessions, (each, session) => session with { Server = each.Server })
             .Concat(own.Sessions).ToList();
         var says = (await recipes.FindAsync(identities)).Recipes

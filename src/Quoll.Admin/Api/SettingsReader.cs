@@ -1,4 +1,5 @@
 using Quoll.Admin.Shapes;
+using Quoll.Core.Access;
 using Quoll.Protocol;
 using Quoll.Protocol.Platform;
 using Quoll.Server.Config;
@@ -11,9 +12,9 @@ namespace Quoll.Admin.Api;
 internal sealed class SettingsReader(Func<ServerConfig> configuration, DataDirectory directory, OtherServers others, Overview overview)
 {
     /// <summary>Returns those of this server, then those of the others that can be asked.</summary>
-    public async Task<EnsembleAnswer> ReadAllAsync(CancellationToken stop)
+    public async Task<EnsembleAnswer> ReadAllAsync(ProvedIdentity[] viewer, CancellationToken stop)
     {
-        var (answers, unasked) = await others.AskAsync("servers?", PeerJson.Default.SettingsAnswer, stop);
+        var (answers, unasked) = await others.AskAsync("servers?", viewer, PeerJson.Default.SettingsAnswer, stop);
         return new EnsembleAnswer([Read(), .. answers.Select(each => each.Answer with { Server = each.Server })], unasked);
     }
 

@@ -25,7 +25,9 @@ internal sealed class ToolWords(AdminSubject subject, ViewGuard guard, ServerVie
         {
             if (topic == "changes")
                 return await FeedAsync(question, query);
-            var (caller, _) = await guard.IdentifyAsync(question, query.Hex("session"), query.Hex("pass"));
+            var caller = question.Proof == Proof.Valid
+                ? ViewGuard.CallerOf(question, Viewer.In(query))
+                : (await guard.IdentifyAsync(question, query.Hex("session"), query.Hex("pass"))).Caller;
             if (topic == "member")
                 return await MemberAsync(caller);
             return await guard.WhyRefusedAsync(question, caller) switch
@@ -33,7 +35,7 @@ internal sealed class ToolWords(AdminSubject subject, ViewGuard guard, ServerVie
                 null => await AnswerAsync(topic, query, caller),
 
                 // The machines of the ensemble know its members, and may always send mntr.
-                _ when topic == "self" && question.IsMember => await ReportAsync(null),
+                _ when topic == "self" && (question.IsMember || caller.Viewer is not null) => await ReportAsync(null),
                 var why => $"{why}\n",
             };
         }

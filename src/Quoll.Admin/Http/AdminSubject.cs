@@ -17,5 +17,7 @@ internal sealed record AdminSubject(
 
     public required ServerMetrics Metrics { get; init; }
 
-    public required RevokedFile Revoked { get; init; }
+    public required Certificates Certificates { get; init; }
+
+    public RevokedFile Revoked => Certificates.Revoked;
 }

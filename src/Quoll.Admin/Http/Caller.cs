@@ -12,6 +12,9 @@ internal sealed record Caller(IPEndPoint From, ProvedIdentity[] Identities)
     /// <summary>Null for whoever sends no token.</summary>
     public SignIn? SignIn { get; init; }
 
+    /// <summary>Set if another server asks for the user of its console.</summary>
+    public Viewer? Viewer { get; init; }
+
     /// <summary>The address of this server at which the request has arrived.</summary>
     public required IPEndPoint To { get; init; }
 
@@ -28,7 +31,8 @@ internal sealed record Caller(IPEndPoint From, ProvedIdentity[] Identities)
     /// The sender has the address that the system gives to programs on the server's machine. Other loopback addresses
     /// do not count: the sidecars of service meshes forward remote callers from such as 127.0.0.6.
     /// </summary>
-    public bool IsOwnMachine => Address is "127.0.0.1" or "::1" || Address == ClientListener.AddressOf(To);
+    public bool IsOwnMachine =>
+        Viewer is null && (Address is "127.0.0.1" or "::1" || Address == ClientListener.AddressOf(To));
 
     /// <summary>Nobody on the network can read the request or its answer.</summary>
     public bool IsPrivate => IsEncrypted || IsLoopback;

@@ -193,8 +193,10 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
             return null;
         if (config.Tls.Clients.Demand != CertificateDemand.Need)
             return caller.IsPrivate ? null : "HTTPS (admin.forceHttps), because the client port requires TLS";
-        return caller.HasCertificate
-            ? null
+        if (caller.HasCertificate)
+            return null;
+        return config.Admin.Http.Tls?.Demand == CertificateDemand.Optional
+            ? "HTTPS with a trusted client certificate, because the client port requires one"
             : "a client certificate (admin.needClientAuth), because the client port requires one";
     }
 

@@ -13,8 +13,7 @@ namespace Quoll.Admin.Http;
 /// </summary>
 internal sealed class ViewGuard(AdminSubject subject)
 {
-    private const string Owners =
-        "the superuser and users with all permissions on /. Use --auth to log in as such a user";
+    private const string Owners = "the superuser and users with all permissions on /";
 
     /// <summary>The sender, with the identities of its session's connection if it shows that one's pass.</summary>
     public async Task<(Caller Caller, bool HasPass)> IdentifyAsync(ViewQuestion question, long? session, long? pass)
@@ -29,16 +28,23 @@ internal sealed class ViewGuard(AdminSubject subject)
         return (caller, identities != anyone);
     }
 
+    /// <summary>The user for whom another server asks. That server's own identities and address do not count.</summary>
+    public static Caller CallerOf(ViewQuestion question, Viewer viewer) =>
+        new(question.From, viewer.Identities) { To = question.To, IsEncrypted = true, Viewer = viewer };
+
     /// <summary>Returns null if the caller may ask.</summary>
     public async Task<string?> WhyRefusedAsync(ViewQuestion question, Caller caller)
     {
+        var revoked = subject.Revoked.InForce;
+        if (caller is { Viewer: { } viewer, HasCertificate: true } && viewer.Revoked != revoked.Fingerprint)
+            return "it has another list of revoked certificates (revokedCertificatesFile), which may name yours";
         var (ownsRoot, readsRoot) = await subject.Loop.AskAsync(peer => (
             peer.Introspection.OwnsRoot(caller.Identities),
             peer.Introspection.MayUse(DataTree.Root, Permissions.Read, caller.Identities)));
         if (!ownsRoot && WhyOnlyOwners(question, caller) is { } why)
-            return why;
+            return why + AdviceFor(question);
         if (!IsAdmitted(caller))
-            return "it answers only users who have logged in (--auth)";
+            return $"it answers only users who have logged in{AdviceFor(question)}";
         return readsRoot ? null : "it answers only users who may read the root znode";
     }
 
@@ -46,6 +52,18 @@ internal sealed class ViewGuard(AdminSubject subject)
     public async Task<bool> MayReadConfigAsync(Caller caller) => IsAdmitted(caller) && await subject.Loop.AskAsync(
         peer => peer.Introspection.Tree.Find(Database.ConfigPath) is not 0 and var config
             && peer.Introspection.MayUse(config, Permissions.Read, caller.Identities));
+
+    private static string AdviceFor(ViewQuestion question) => question switch
+    {
+        { Proof: Proof.Invalid } =>
+            ". It has not recognized the asking server: both need the same sessionSecretFile, and clocks that differ "
+            + "by less than a minute",
+
+        // The user of a console cannot pass options to the other servers.
+        _ when question.Line.Contains($"?{Viewer.Key}=", StringComparison.Ordinal) => "",
+        { IsEncrypted: true } => ". Use --client-configuration with the certificate of such a user, or --auth",
+        _ => ". Use --auth to log in as such a user",
+    };
 
     private bool IsAdmitted(Caller caller)
     {
@@ -65,8 +83,9 @@ internal sealed class ViewGuard(AdminSubject subject)
         var config when IsWhitelisted(config, question, caller) => null,
         { Admin.Http.IsOn: false } or { Admin.HasConsole: false } =>
             $"with the web console disabled, it answers only {Owners}",
+        _ when caller is { Viewer: not null, HasCertificate: true } => null,
         { Admin.Http.AllowsPlain: false } => $"its admin port is HTTPS-only, so it answers only {Owners}",
-        _ when question.IsMember || caller.IsOwnMachine => null,
+        _ when caller.Viewer is not null || question.IsMember || caller.IsOwnMachine => null,
         _ => $"it answers only the ensemble's machines, {Owners}",
     };
 

@@ -26,6 +26,9 @@ internal sealed record OverviewAnswer(
     public bool? HasQuorum { get; init; }
 
     public bool TakesChanges { get; init; }
+
+    /// <summary>The subject of the caller's client certificate; null without one.</summary>
+    public string? Certificate { get; init; }
 }
 
 internal sealed record VotesAnswer(IReadOnlyList<long> Voters, int Needed);

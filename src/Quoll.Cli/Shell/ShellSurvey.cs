@@ -54,7 +54,9 @@ internal sealed class ShellSurvey : IAsyncDisposable
         Ensemble = (await Questions.IdentifyAsync(best)).Ensemble ?? Ensemble;
         if (Ensemble is null || best.Answer.Role == ServerRole.Standalone)
             return new EnsembleState(named);
-        var survey = new EnsembleSurvey(Questions, Ensemble, ClientAddresses.PortOf(best.Answer.Name));
+        var route = new MemberRoute(
+            new ClientAddresses(Ensemble, Questions.UsesTls, ClientAddresses.PortOf(best.Answer.Name)), Questions);
+        var survey = new EnsembleSurvey(Ensemble, _ => route, Questions.IdentifyAsync);
         return await survey.CompleteAsync(named, _stop);
     }
 

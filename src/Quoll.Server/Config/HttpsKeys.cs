@@ -1,3 +1,4 @@
+using System.Net;
 using static Quoll.Server.Config.ApacheSource;
 using static Quoll.Server.Config.KeyKinds;
 
@@ -18,7 +19,8 @@ internal static class HttpsKeys
             .Means("The admin server speaks only HTTPS, with the key store and trust store set by `ssl.quorum.*`."),
         Flag("admin.portUnification", "false", (c, v) => With(c, c.Admin.Https with { IsOffered = v }))
             .From(FileOrFlag).Protective().IfEmpty(EmptyValue.False)
-            .Means("The admin server accepts both HTTP and HTTPS."),
+            .Means("The admin server accepts both HTTP and HTTPS. If it listens on loopback, and every client needs a "
+                + "certificate, it asks for an optional one."),
         Flag("admin.needClientAuth", "false", (c, v) => With(c, c.Admin.Https with { NeedsCertificate = v }))
             .From(FileOrFlag).Guard()
             .Means("The admin server accepts only HTTPS, and requires a client certificate."),
@@ -51,12 +53,25 @@ internal static class HttpsKeys
         var isForced = https.IsForced || https.NeedsCertificate;
         if (!http.IsOn || !(isForced || https.IsOffered))
             return http;
-        var tls = config.Tls.Peers with { Demand = https.NeedsCertificate ? CertificateDemand.Need : CertificateDemand.None };
+        var tls = config.Tls.Peers with { Demand = DemandOfAdminPort(config) };
         var reason = https.NeedsCertificate ? "admin.needClientAuth" : isForced ? "admin.forceHttps" : "admin.portUnification";
         return HasStores(tls, report.Find(reason)!,
                 isForced ? "the admin server is not started" : "the admin server speaks only plain HTTP", report)
             ? http with { Tls = tls, AllowsPlain = !isForced }
             : http with { IsOn = !isForced };
+    }
+
+    // If every client needs a certificate, so does the API. A port on loopback asks for one, as that of the Helm chart
+    // must. A port on other addresses does not, because that would open the API to the network.
+    private static CertificateDemand DemandOfAdminPort(ServerConfig config)
+    {
+        if (config.Admin.Https.NeedsCertificate)
+            return CertificateDemand.Need;
+        var isLocal = config.Admin.Http.Address is { } address && IPAddress.IsLoopback(address);
+        var isMutual = config is { Listen.Port: null, Tls: { Port: not null, Clients.Demand: CertificateDemand.Need } };
+        return isLocal && isMutual && config.Admin.Https.IsOffered
+            ? CertificateDemand.Optional
+            : CertificateDemand.None;
     }
 
     private static IEnumerable<HttpSettings> MetricsPorts(ServerConfig config, ConfigReport report)

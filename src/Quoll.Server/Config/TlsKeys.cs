@@ -94,8 +94,9 @@ internal static class TlsKeys
                 .Means("Allowed cipher suites (Linux only). A TLS version is off if none of its suites is listed."),
             Flag(prefix + "hostnameVerification", "true", (c, v) => with(c, of(c) with { ChecksNames = v }))
                 .Means("Verify that a server's certificate matches its host name. `ssl.hostnameVerification` is for "
-                    + "the client configuration of Quoll's tools. `ssl.quorum.hostnameVerification` applies between "
-                    + "servers; setting it to `false` also turns off `ssl.quorum.clientHostnameVerification`."),
+                    + "the client configuration of Quoll's tools, and for a console that asks the other servers. "
+                    + "`ssl.quorum.hostnameVerification` applies between servers; setting it to `false` also turns "
+                    + "off `ssl.quorum.clientHostnameVerification`."),
             Flag(prefix + "clientHostnameVerification", callers, (c, v) => with(c, of(c) with { ChecksCallers = v }))
                 .IfEmpty(callers == "false" ? EmptyValue.False : EmptyValue.AsWritten)
                 .Means("Verify that a connecting client's certificate matches its address, or that a connecting "

@@ -93,6 +93,9 @@ internal enum CertificateDemand
     /// <summary>A client may do without.</summary>
     Want,
 
+    /// <summary>As <see cref="Want"/>, and a certificate that is not trusted counts as none.</summary>
+    Optional,
+
     /// <summary>No client is asked for one.</summary>
     None,
 }

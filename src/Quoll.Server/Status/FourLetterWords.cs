@@ -98,7 +98,7 @@ internal sealed class FourLetterWords(
         using var memory = new MemoryReservation(loop.Memory, MemoryPart.Admin);
         var texts = word == ViewQuestion.Word
             ? [await ViewAsync(rest, connection, memory)]
-            : await TextAsync(word, rest, loop, connection.RemoteEndPoint, memory);
+            : await TextAsync(word, rest, loop, connection, memory);
         return await SendAsync(texts, connection);
     }
 
@@ -139,9 +139,10 @@ internal sealed class FourLetterWords(
     }
 
     private async Task<IEnumerable<string>> TextAsync(
-        string word, ReadOnlySequence<byte> rest, PeerLoop loop, EndPoint? from, MemoryReservation memory)
+        string word, ReadOnlySequence<byte> rest, PeerLoop loop, ConnectionContext connection, MemoryReservation memory)
     {
-        if (!Config.Commands.Contains(word) && !(word is "mntr" or "hist" or "cnsl" && await _members.HasAsync(from)))
+        var from = connection.RemoteEndPoint;
+        if (!Config.Commands.Contains(word) && !await IsFromConsoleAsync(word, rest, connection))
             return [$"{word} is not executed because it is not in the whitelist.\n"];
         var asked = All[word];
         var paths = asked.Scans is { } table ? await new PathScan(table) { Memory = memory }.RunAsync(loop) : null;
@@ -152,6 +153,18 @@ internal sealed class FourLetterWords(
             : [WithoutService(asked, ConflictText.Of(peer.Introspection, Config))]);
     }
 
+    // A proof arrives in the same TLS record as its word, so there is no need to wait for it.
+    private async Task<bool> IsFromConsoleAsync(string word, ReadOnlySequence<byte> rest, ConnectionContext connection)
+    {
+        if (word is "hist" or "cnsl" && ProofOf(word + Encoding.UTF8.GetString(rest).Trim(), connection) == Proof.Valid)
+            return true;
+        return word is "mntr" or "hist" or "cnsl" && await _members.HasAsync(connection.RemoteEndPoint);
+    }
+
+    private Proof ProofOf(string line, ConnectionContext connection) => connection is SecureConnection
+        ? ServerProof.Check(line, Config.Quorum.ServerId, Config.Peer.SessionSecret, DateTimeOffset.UtcNow)
+        : Proof.Absent;
+
     private async Task<string> ViewAsync(
         ReadOnlySequence<byte> rest, ConnectionContext connection, MemoryReservation memory)
     {
@@ -160,6 +173,7 @@ internal sealed class FourLetterWords(
             return "missing argument: send view, a space, the name of a report, and a newline\n";
         var question = new ViewQuestion(line, from, to, connection is SecureConnection, await _members.HasAsync(from))
         {
+            Proof = ProofOf(line, connection),
             SendAsync = async (bytes, stop) => await connection.Transport.Output.WriteAsync(bytes, stop),
         };
         var text = Counters.Tools is { } tools ? await tools.ViewAsync(question) : "the server is still starting\n";

@@ -30,6 +30,9 @@ internal sealed record ViewQuestion(string Line, IPEndPoint From, IPEndPoint To,
     public const string Word = "view";
     private const int MaxLine = 8192;
 
+    /// <summary>A valid one opens the views of the console, from any address, but not the feed.</summary>
+    public Proof Proof { get; init; }
+
     /// <summary>For an answer that is sent in parts. A write waits for the caller, and fails if it has left.</summary>
     public required Func<ReadOnlyMemory<byte>, CancellationToken, Task> SendAsync { get; init; }
 

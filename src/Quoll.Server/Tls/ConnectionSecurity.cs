@@ -123,7 +123,7 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
     private async Task<SecureConnection> SecureAsync(ConnectionContext plain, Func<TlsStream, Task> authenticate)
     {
         var stream = await ShakeHandsAsync(plain, authenticate);
-        if (Revocations is not { } revocations || stream.RemoteCertificate is null)
+        if (Revocations is not { } revocations || stream.TrustedCertificate is null)
             return new SecureConnection(plain, stream);
         try
         {
@@ -177,7 +177,8 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
         CertificateChainPolicy = CertificateCheck.PolicyFor(material, CertificateFacts.ClientUse),
         RemoteCertificateValidationCallback = (stream, certificate, chain, errors) =>
             (certificate is null && options.Demand != CertificateDemand.Need)
-            || Accepts((TlsStream)stream, certificate, chain, errors, material),
+            || Accepts((TlsStream)stream, certificate, chain, errors, material)
+            || options.Demand == CertificateDemand.Optional,
     };
 
     // The framework refuses a version for which the list has no suite. If none is left, it must not choose by itself.

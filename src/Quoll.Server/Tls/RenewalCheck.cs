@@ -61,7 +61,9 @@ internal sealed class RenewalCheck(ConnectionSecurity security, TlsMaterial fres
             : "its certificate lacks the extended key usage serverAuth";
 
     private string? NotForDialling(TlsMaterial material) =>
-        _options.Demand == CertificateDemand.None ? null : Untrusted(material, CertificateFacts.ClientUse);
+        _options.Demand is CertificateDemand.None or CertificateDemand.Optional
+            ? null
+            : Untrusted(material, CertificateFacts.ClientUse);
 
     private string? ExpiredIssuer(TlsMaterial material) => Sent(material).Any(one => _now < one.NotBefore || _now > one.NotAfter)
         ? "the certificate of its CA expired or is not valid yet"

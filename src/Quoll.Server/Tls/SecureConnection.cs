@@ -30,7 +30,7 @@ internal sealed class SecureConnection : ConnectionContext, IDuplexPipe
     public bool WasAccepted => _stream.IsServer;
 
     /// <summary>The certificate that the other side has shown, if any.</summary>
-    public X509Certificate2? Certificate => _stream.RemoteCertificate as X509Certificate2;
+    public X509Certificate2? Certificate => _stream.TrustedCertificate;
 
     /// <summary>That certificate and its CAs, if the handshake has kept them.</summary>
     public IReadOnlyList<X509Certificate2>? Path => _stream.Path;

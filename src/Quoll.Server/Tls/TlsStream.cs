@@ -17,6 +17,9 @@ internal sealed class TlsStream(TransportStream transport) : SslStream(transport
     /// <summary>The reason why the other side's certificate was refused.</summary>
     public string? Fault { get; private set; }
 
+    /// <summary>Null if the other side has shown no certificate, or one that a port has only tolerated.</summary>
+    public X509Certificate2? TrustedCertificate => Fault is null ? RemoteCertificate as X509Certificate2 : null;
+
     /// <summary>The other side's certificate and its CAs, if they must still be checked for revocation.</summary>
     public IReadOnlyList<X509Certificate2>? Path { get; set; }
 

@@ -59,11 +59,11 @@ internal sealed record AskedServer(
 
     /// <inheritdoc cref="FourLetterWord.AskAsync"/>
     public static async Task<AskedServer> AskAsync(
-        string server, Func<SslClientAuthenticationOptions>? tls, CancellationToken stop, OrderedDialer? dialer = null)
-    {
-        var (text, why) = await FourLetterWord.AskAsync(server, "srvr", tls, stop, dialer);
-        return text is not null ? Parse(server, text) : Unreachable(server, why);
-    }
+        string server, Func<SslClientAuthenticationOptions>? tls, CancellationToken stop, OrderedDialer? dialer = null) =>
+        Of(server, await FourLetterWord.AskAsync(server, "srvr", tls, stop, dialer));
+
+    public static AskedServer Of(string server, WordAnswer answer) =>
+        answer.Text is { } text ? Parse(server, text) : Unreachable(server, answer.Why);
 
     public static AskedServer Unreachable(string server, string why) =>
         new(server, ServerHealth.Unreachable, "no answer", new Dictionary<string, string>()) { Why = why };

@@ -7,11 +7,20 @@ using System.Text;
 
 namespace Quoll.Tools.StatusClient;
 
+/// <summary>A server's answer to a four-letter word; or null, and why there is none.</summary>
+internal readonly record struct WordAnswer(string? Text, string Why)
+{
+    /// <summary>The two sides have no TLS in common, or one has refused the other's certificate.</summary>
+    public bool HandshakeFailed { get; init; }
+}
+
 /// <summary>Sends a four-letter word to a server.</summary>
 internal static class FourLetterWord
 {
     /// <summary>The reason if the server has closed the connection before it had read all bytes.</summary>
     public const string Reset = "it has reset the connection";
+
+    public const string TimedOut = "timed out after 2 s";
 
     private const int Max = 128 << 20;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
@@ -22,7 +31,7 @@ internal static class FourLetterWord
     /// <param name="tls">The options for TLS; null to connect without it.</param>
     /// <param name="stop">Cancels the request.</param>
     /// <param name="dialer">The dialer of a survey; null for a single request.</param>
-    public static async Task<(string? Answer, string Why)> AskAsync(
+    public static async Task<WordAnswer> AskAsync(
         string server, string word, Func<SslClientAuthenticationOptions>? tls, CancellationToken stop,
         OrderedDialer? dialer = null)
     {
@@ -36,19 +45,24 @@ internal static class FourLetterWord
             while (answer.Length < Max && await stream.ReadAsync(buffer, end.Token) is > 0 and var count)
                 answer.Write(buffer, 0, count);
             return answer.Length < Max
-                ? (Encoding.UTF8.GetString(answer.ToArray()), "")
-                : (null, $"its reply reached the size limit of {Max >> 20} MB");
+                ? new(Encoding.UTF8.GetString(answer.ToArray()), "")
+                : new(null, $"its reply reached the size limit of {Max >> 20} MB");
         }
         catch (IOException e) when (
             e.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionReset })
         {
-            return (null, Reset);
+            return new(null, Reset);
         }
         catch (Exception e) when (
             e is SocketException or IOException or AuthenticationException
             || (e is OperationCanceledException && !stop.IsCancellationRequested))
         {
-            return (null, e is OperationCanceledException ? $"timed out after {Timeout.TotalSeconds} s" : e.Message);
+            return e switch
+            {
+                AuthenticationException => new(null, e.GetBaseException().Message) { HandshakeFailed = true },
+                OperationCanceledException => new(null, TimedOut),
+                _ => new(null, e.Message),
+            };
         }
     }
 

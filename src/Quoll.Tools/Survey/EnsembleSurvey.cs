@@ -8,10 +8,12 @@ namespace Quoll.Tools.Survey;
 /// Finds all members of an ensemble from some of its servers, for <c>status</c>, <c>top</c>, <c>doctor</c> and the
 /// console.
 /// </summary>
-internal sealed class EnsembleSurvey(ServerQuestions questions, EnsembleConfig ensemble, int? knownPort)
+/// <param name="ensemble">The members.</param>
+/// <param name="routeTo">Says where and how to ask a member.</param>
+/// <param name="identify">Adds the id of a server that has not reported it.</param>
+internal sealed class EnsembleSurvey(
+    EnsembleConfig ensemble, Func<Member, MemberRoute> routeTo, Func<SurveyedServer, Task<SurveyedServer>> identify)
 {
-    private readonly ClientAddresses _addresses = new(ensemble, questions.UsesTls, knownPort);
-
     /// <summary>Asks the members that are not among these servers.</summary>
     public async Task<EnsembleState> CompleteAsync(IEnumerable<SurveyedServer> given, CancellationToken stop)
     {
@@ -40,33 +42,37 @@ internal sealed class EnsembleSurvey(ServerQuestions questions, EnsembleConfig e
         var answer = server.Answer;
         foreach (var member in answer.Id is null ? ensemble.Members.Values : [])
         {
-            if (_addresses.Of(member) is { } address && await ClientAddresses.AreSameAsync(address, answer.Name))
+            var address = routeTo(member).Addresses.Of(member);
+            if (address is not null && await ClientAddresses.AreSameAsync(address, answer.Name))
                 return server with { Answer = answer with { Id = member.Id } };
         }
 
-        return await questions.IdentifyAsync(server);
+        return await identify(server);
     }
 
     private async Task<SurveyedServer> AskAsync(Member member, CancellationToken stop)
     {
-        if (_addresses.Of(member) is not { } address)
-            return Unknown(member, _addresses.WhyUnknown);
-        var server = await questions.AskAsync(address, stop);
-        if (_addresses.IsGuess(member))
+        var route = routeTo(member);
+        if (route.Addresses.Of(member) is not { } address)
+            return Unknown(member, route.Obstacle);
+        var server = await route.Questions.AskAsync(address, stop);
+        if (IsSilent(server) && !route.TrustsSilence)
+            server = server with { Answer = server.Answer with { IsAsked = false } };
+        if (route.Addresses.IsGuess(member))
         {
             server = IsSilent(server)
                 ? server with
                 {
                     Answer = server.Answer with { Why = $"{server.Answer.Why} (the client port had to be guessed)" },
                 }
-                : await questions.IdentifyAsync(server);
+                : await identify(server);
             if (IsStranger(server, member))
                 return Unknown(member, $"a server of another ensemble answers at {address}");
         }
         else if (HostAddresses.IsWildcard(member.Addresses[0].Host))
         {
             // This address reaches the caller's machine, where another member may run.
-            server = await questions.IdentifyAsync(server);
+            server = await identify(server);
         }
 
         return (server.Answer.Id ?? member.Id) == member.Id
@@ -91,7 +97,7 @@ internal sealed class EnsembleSurvey(ServerQuestions questions, EnsembleConfig e
     {
         if (server.Answer is not { Id: { } id } answer)
             return server;
-        var isGuess = !server.IsNamed && _addresses.IsGuess(ensemble.Members[id]);
+        var isGuess = !server.IsNamed && routeTo(ensemble.Members[id]).Addresses.IsGuess(ensemble.Members[id]);
         if (leader is null)
             return isGuess ? server with { Answer = answer with { IsAsked = false } } : server;
         var (votes, isInSync) = (ensemble.Voters.Contains(id), leader.Learners.Contains(id));

@@ -8,8 +8,8 @@ using Quoll.Tools.StatusClient;
 namespace Quoll.Tools.Survey;
 
 /// <summary>Asks single servers, Quoll's and Apache's, at their ports for clients.</summary>
-/// <param name="tls">The options for TLS; null to connect without it.</param>
-internal sealed class ServerQuestions(Func<SslClientAuthenticationOptions>? tls)
+/// <remarks>A copy that is made by <c>with</c> shares all that the original remembers of the servers.</remarks>
+internal sealed record ServerQuestions
 {
     public const string IsApache = "it runs Apache's server";
 
@@ -23,7 +23,20 @@ internal sealed class ServerQuestions(Func<SslClientAuthenticationOptions>? tls)
     /// <summary>The servers that did not know <c>view</c>, and log it. They are asked again after a minute.</summary>
     private readonly ConcurrentDictionary<string, (string Version, long Until)> _lackView = new();
 
-    public bool UsesTls => tls is not null;
+    /// <param name="tls">The options for TLS; null to connect without it.</param>
+    public ServerQuestions(Func<SslClientAuthenticationOptions>? tls)
+    {
+        UsesTls = tls is not null;
+        Send = (server, text, stop) => FourLetterWord.AskAsync(server, text, tls, stop, Dialer);
+    }
+
+    public bool UsesTls { get; }
+
+    /// <summary>Sends a text to a server.</summary>
+    public Func<string, string, CancellationToken, Task<WordAnswer>> Send { get; init; }
+
+    /// <summary>Adds the caller's own parameters to a question of the form <c>topic?parameters</c>.</summary>
+    public Func<string, string> Wrap { get; init; } = question => question;
 
     /// <summary>A session that proves the caller's identities must connect through this, like the words.</summary>
     public OrderedDialer Dialer { get; init; } = new();
@@ -36,7 +49,7 @@ internal sealed class ServerQuestions(Func<SslClientAuthenticationOptions>? tls)
 
     public async Task<SurveyedServer> AskAsync(string address, CancellationToken stop)
     {
-        var asked = await AskedServer.AskAsync(address, tls, stop, Dialer);
+        var asked = await AskStateAsync(address, stop);
         var answer = ServerAnswer.Of(asked);
         var (report, why) = await ViewAsync(asked, "self?", SurveyJson.Default.OwnReport, stop);
         if (report is not null)
@@ -49,12 +62,16 @@ internal sealed class ServerQuestions(Func<SslClientAuthenticationOptions>? tls)
 
         var (member, _) = await ViewAsync(asked, "member?", SurveyJson.Default.MemberReport, stop);
         var server = new SurveyedServer(answer) { Asked = asked }.With(member);
-        var (text, _) = asked.Serves ? await FourLetterWord.AskAsync(address, "mntr", tls, stop, Dialer) : default;
+        var (text, _) = asked.Serves ? await Send(address, "mntr", stop) : default;
         if (MonitorNumbers.Parse(text) is not { } numbers)
             return server with { Refusal = why };
         numbers = _recent.Of(address, numbers, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         return server with { Answer = server.Answer.With(numbers), Numbers = numbers };
     }
+
+    /// <summary>Sends only <c>srvr</c>.</summary>
+    public async Task<AskedServer> AskStateAsync(string address, CancellationToken stop) =>
+        AskedServer.Of(address, await Send(address, "srvr", stop));
 
     /// <summary>Adds the id and the members of a server that does not report them. That costs a session.</summary>
     public async Task<SurveyedServer> IdentifyAsync(SurveyedServer server) =>
@@ -87,8 +104,7 @@ internal sealed class ServerQuestions(Func<SslClientAuthenticationOptions>? tls)
         if (_lackView.TryGetValue(server.Server, out var lack) && lack.Version == version && now < lack.Until)
             return (null, LacksView);
         var pass = server.Serves ? await PassFor(server.Server) : "";
-        var line = $"{ViewQuestion.Word} {question}&{pass}\n";
-        var (text, why) = await FourLetterWord.AskAsync(server.Server, line, tls, stop, Dialer);
+        var (text, why) = await Send(server.Server, $"{ViewQuestion.Word} {Wrap($"{question}&{pass}")}\n", stop);
         if (text is "" || why == FourLetterWord.Reset)
         {
             _lackView[server.Server] = (version, now + TimeSpan.MillisecondsPerMinute);

@@ -52,8 +52,7 @@ public sealed class ApiEnsembleTests : IAsyncLifetime
         await FindAsync("changes?below=/report", "changes", each => Text(each, "client") == Text(session, "client"));
         await UntilUnaskedAsync(
             WithoutConsole,
-            "with the web console disabled, it answers only the superuser and users with all permissions on /. "
-            + "Use --auth to log in as such a user");
+            "with the web console disabled, it answers only the superuser and users with all permissions on /");
     }
 
     [Fact]

@@ -93,6 +93,33 @@ public sealed class OperatorRightsTests
         }
     }
 
+    [Fact]
+    public async Task The_manual_says_whom_a_server_with_mutual_TLS_tells_its_sessions()
+    {
+        await using var site = new TlsSite();
+        var shared = site.Authority.Issue("CN=quoll", TlsSite.Hosts);
+        await site.StartAsync(_ => [$"ssl.keyStore.location={shared}"]);
+        var asked = new ViewCaller(site, asked: 2);
+        var claim = $"clients?{ViewCaller.Superuser}";
+        (string Name, Func<Task<string>> Ask)[] callers =
+        [
+            ("a member that proves the session secret", () => asked.AskAsync(ViewCaller.Sign(claim, 2), shared)),
+            ("an application on a member's machine", () => asked.AskAsync(claim, site.KeyOf("app"), TlsSite.Hosts[0])),
+            ("an application that is named like a member", () => asked.AskAsync(
+                claim, site.Authority.Issue($"CN={TlsSite.Hosts[0]}", TlsSite.Hosts), TlsSite.Hosts[0])),
+            ("an application that shares the servers' certificate", () =>
+                asked.AskAsync(claim, shared, TlsSite.Hosts[0])),
+        ];
+
+        var page = await File.ReadAllTextAsync($"{PackagingScript.Source}/docs/operate/security.md", Stop);
+        foreach (var (name, ask) in callers)
+        {
+            var answer = await ask();
+            Assert.Matches("^({\"total\"|its admin port is HTTPS-only)", answer);
+            Assert.Contains($"| {name} | {(answer is ['{', ..] ? "yes" : "no")} |", page, StringComparison.Ordinal);
+        }
+    }
+
     [Theory]
     [InlineData("127.0.0.1", "world:anyone:cdrwa", false), InlineData("0.0.0.0", "world:anyone:cdrwa", true)]
     [InlineData("0.0.0.0", "ip:0.0.0.0/0:ra", true), InlineData("0.0.0.0", "world:anyone:cdrw", false)]

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Quoll.Interop.Servers;
 
@@ -34,16 +35,18 @@ internal sealed class TestAuthority : IDisposable
     /// <param name="hosts">The names and addresses of its owner.</param>
     /// <param name="from">The first of the days on which it is valid, counted from today.</param>
     /// <param name="to">The last day.</param>
-    public string Issue(string subject, string[] hosts, int from = -1, int to = 30)
+    /// <param name="use">Its only extended key usage; null for any.</param>
+    public string Issue(string subject, string[] hosts, int from = -1, int to = 30, string? use = null)
     {
         var path = _files.File($"{++_issued}.pem");
-        Issue(path, subject, hosts, from, to);
+        Issue(path, subject, hosts, from, to, use);
         return path;
     }
 
-    public void Issue(string path, string subject, string[] hosts, int from = -1, int to = 30)
+    public void Issue(string path, string subject, string[] hosts, int from = -1, int to = 30, string? use = null)
     {
-        using var certificate = _maker.Issue(_authority, subject, hosts, from, to);
+        var usage = use is null ? null : new X509EnhancedKeyUsageExtension([new Oid(use)], critical: false);
+        using var certificate = _maker.Issue(_authority, subject, hosts, from, to, usage);
         File.WriteAllText(path, CertificateMaker.KeyPem(certificate) + CertificateMaker.Pem(certificate) + _chain);
     }
 

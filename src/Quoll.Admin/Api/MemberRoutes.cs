@@ -1,0 +1,140 @@
+using System.Collections.Concurrent;
+using System.Net.Security;
+using Quoll.Admin.Http;
+using Quoll.Core.Access;
+using Quoll.Protocol;
+using Quoll.Server.Config;
+using Quoll.Server.Status;
+using Quoll.Server.Tls;
+using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
+using Member = Quoll.Core.Quorum.Member;
+
+namespace Quoll.Admin.Api;
+
+/// <summary>
+/// Decides how this server asks another member: as anyone at a plaintext port if the member has one, and otherwise by
+/// TLS, with a <see cref="ServerProof"/> and a description of the <see cref="Viewer"/>.
+/// </summary>
+internal sealed class MemberRoutes(AdminSubject subject)
+{
+    /// <summary>The time (ms) for which the choice of the stores holds.</summary>
+    private const int Fresh = 2_000;
+
+    /// <summary>After a refused certificate, a server is not asked for this time (ms). It logs each refusal.</summary>
+    private const int Pause = 60_000;
+
+    private readonly ServerQuestions _questions = new(tls: null);
+    private readonly ConcurrentDictionary<string, (long Until, WordAnswer Answer)> _refusals = new();
+    private readonly Lock _gate = new();
+    private (long Until, ConnectionSecurity? Stores) _choice;
+
+    /// <summary>Null for a standalone server.</summary>
+    public static ClientAddresses? PlainAddressesIn(ServerConfig config) =>
+        config.Quorum.Ensemble is { } ensemble ? new(ensemble, usesTls: false, config.Listen.Port) : null;
+
+    /// <param name="member">A member of this server's ensemble.</param>
+    /// <param name="viewer">The identities of the user for whom this server asks.</param>
+    public MemberRoute To(Member member, ProvedIdentity[] viewer)
+    {
+        var config = subject.Configuration();
+        var plain = PlainAddressesIn(config)!;
+
+        // The empty parameter only tells the other server that advice for the shell would not help.
+        if (plain.Of(member) is not null)
+            return new(plain, _questions with { Wrap = question => Insert($"{Viewer.Key}=", question) });
+        var secure = new ClientAddresses(config.Quorum.Ensemble!, usesTls: true, config.Tls.Port);
+        if (secure.Of(member) is null)
+            return new(plain, _questions) { Obstacle = "its server.N entry has no usable client address" };
+        if (Stores(secure.Of(config.Quorum.Self)) is not { } stores)
+        {
+            return new(plain, _questions)
+            {
+                Obstacle = "it needs TLS, and this server has no certificate that its own client port would accept",
+            };
+        }
+
+        var parameters = Viewer.Of(viewer, subject.Revoked.InForce.Fingerprint).Parameters;
+        var questions = _questions with
+        {
+            Send = (server, text, stop) => SendAsync(server, text, stores, stop),
+            Wrap = question => ServerProof.Sign(
+                Insert(parameters, question), member.Id, config.Peer.SessionSecret, DateTimeOffset.UtcNow),
+        };
+        return new(secure, questions) { TrustsSilence = false };
+    }
+
+    private static string Insert(string parameters, string question) =>
+        question.Insert(question.IndexOf('?', StringComparison.Ordinal) + 1, $"{parameters}&");
+
+    // Each series of questions begins with srvr, which every server answers if it accepts the certificate. A server
+    // that stops or is full closes the connection before the handshake, and is asked again at once.
+    private async Task<WordAnswer> SendAsync(
+        string server, string text, ConnectionSecurity stores, CancellationToken stop)
+    {
+        if (_refusals.TryGetValue(server, out var refusal) && Environment.TickCount64 < refusal.Until)
+            return refusal.Answer;
+        var hasShownCertificate = false;
+        var answer = await FourLetterWord.AskAsync(server, text, Options, stop);
+        var wasCutOff = hasShownCertificate && answer.Why != FourLetterWord.TimedOut;
+        if (answer.Text is not (null or ""))
+        {
+            _refusals.TryRemove(server, out _);
+        }
+        else if (text == "srvr" && (answer.HandshakeFailed || wasCutOff))
+        {
+            var why = answer.HandshakeFailed
+                ? $"the TLS handshake failed: {answer.Why}"
+                : "it has refused this server's certificate";
+            _refusals[server] = (Environment.TickCount64 + Pause, answer = new(null, why));
+        }
+
+        return answer;
+
+        SslClientAuthenticationOptions Options()
+        {
+            var options = stores.ToServer();
+            var verify = options.RemoteCertificateValidationCallback!;
+            options.RemoteCertificateValidationCallback =
+                (stream, certificate, chain, errors) => hasShownCertificate = verify(stream, certificate, chain, errors);
+            return options;
+        }
+    }
+
+    // The other servers probably have the same settings, so the stores must be those with which this one could ask
+    // itself. Those of the client port come first, because their versions of TLS match that port.
+    private ConnectionSecurity? Stores(string? ownAddress)
+    {
+        lock (_gate)
+        {
+            if (Environment.TickCount64 >= _choice.Until)
+            {
+                var host = ownAddress?[..ownAddress.LastIndexOf(':')].Trim('[', ']');
+                ConnectionSecurity?[] all = [subject.Certificates.ForClients, subject.Certificates.ForPeers];
+                var fitting = all.OfType<ConnectionSecurity>().FirstOrDefault(stores => CouldAskItself(stores, host));
+                _choice = (Environment.TickCount64 + Fresh, fitting);
+            }
+
+            return _choice.Stores;
+        }
+    }
+
+    private bool CouldAskItself(ConnectionSecurity stores, string? host)
+    {
+        if (subject.Certificates.ForClients is not { } port || !Trusts(stores, port, CertificateFacts.ServerUse))
+            return false;
+        var checksHost = stores.Options.ChecksNames && host is not null && !HostAddresses.IsWildcard(host);
+        if (checksHost && !CertificateFacts.Names(port.Stores.Current.Certificate!.TargetCertificate, host!))
+            return false;
+        if (port.Options.Demand == CertificateDemand.None)
+            return true;
+        var own = stores.Stores.Current.Certificate!.TargetCertificate;
+        var isRevoked = own.NotBefore < subject.Revoked.InForce.CutoffOf(JavaName.Of(own));
+        return !isRevoked && Trusts(port, stores, CertificateFacts.ClientUse);
+    }
+
+    private static bool Trusts(ConnectionSecurity judge, ConnectionSecurity owner, string use) =>
+        owner.Stores.Current.Certificate is { } shown && PeerTrust.WhyRefused(
+            shown.TargetCertificate, [.. shown.IntermediateCertificates], judge.Stores.Current.Trusted, use,
+            DateTimeOffset.UtcNow) is null;
+}
