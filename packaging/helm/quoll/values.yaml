@@ -42,7 +42,7 @@ tls:
   existingSecret: ""
   # or the issuer from which cert-manager gets one, such as {name: my-ca, kind: ClusterIssuer}.
   issuerRef: {}
-  # Whether clients must show a certificate: need, want or none.
+  # Whether clients must show a certificate: need, want or none. With need, so must the console's users.
   clientAuth: need
 
 networkPolicy:

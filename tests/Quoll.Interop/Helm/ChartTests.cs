@@ -7,6 +7,8 @@ namespace Quoll.Interop.Helm;
 /// <summary>Checks what Helm makes of the chart and its values.</summary>
 public sealed class ChartTests
 {
+    private const string Tls = "tls.enabled=true,tls.existingSecret=mine";
+
     private static readonly string[] Everything =
     [
         "tls.enabled=true,tls.issuerRef.name=ca,metrics.enabled=true,metrics.podMonitor.enabled=true",
@@ -96,6 +98,40 @@ public sealed class ChartTests
             ["ssl.trustStore.location=/tls", "zookeeper.ssl.quorum.trustStore.location=/both"],
             LinesOf(chart, "CHART_CONFIG").Where(line => line.Contains("trustStore", StringComparison.Ordinal)));
         Assert.Contains("ssl.trustStore.location=/both", LinesOf(chart, "CHART_CLIENT_CONFIG"));
+    }
+
+    [Theory]
+    [InlineData("tls.enabled=false", null)]
+    [InlineData(Tls, "admin.portUnification=true")]
+    [InlineData(Tls + ",tls.clientAuth=none", "admin.portUnification=true")]
+    [InlineData(Tls + @",config.admin\.console=write", "admin.portUnification=true")]
+    [InlineData(Tls + @",config.admin\.portUnification=true", "admin.portUnification=true")]
+    [InlineData(Tls + @",config.admin\.portUnification=false", "admin.portUnification=false")]
+    [InlineData(Tls + @",config.zookeeper\.admin\.portUnification=false", "zookeeper.admin.portUnification=false")]
+    public async Task With_TLS_the_admin_port_also_speaks_HTTPS_unless_config_says_otherwise(
+        string values, string? expected)
+    {
+        var lines = LinesOf(await Manifests.RenderAsync(values), "CHART_CONFIG");
+
+        Assert.Equal(expected, lines.SingleOrDefault(line => line.Contains("Unification", StringComparison.Ordinal)));
+        Assert.Contains("admin.serverAddress=127.0.0.1", lines);
+    }
+
+    [Theory]
+    [InlineData("tls.enabled=false", "")]
+    [InlineData(Tls + ",tls.clientAuth=want", "")]
+    [InlineData(Tls + ",tls.clientAuth=none", "")]
+    [InlineData(Tls, "Then open https://zk-quoll-0.zk-quoll-headless.shop.svc.cluster.local:8080")]
+    [InlineData(Tls + ",clusterDomain=corp", "Then open https://zk-quoll-0.zk-quoll-headless.shop.svc.corp:8080")]
+    [InlineData(
+        Tls + @",config.admin\.portUnification=false",
+        "The console needs a client certificate, and therefore admin.portUnification=true in config.")]
+    public async Task The_notes_explain_the_console_if_it_needs_a_certificate(string values, string advice)
+    {
+        var lines = (await Manifests.NotesAsync(values)).Split('\n');
+
+        var following = lines.SkipWhile(line => !line.StartsWith("Console: ", StringComparison.Ordinal)).ElementAt(1);
+        Assert.Equal(advice, following.Trim());
     }
 
     [Theory]

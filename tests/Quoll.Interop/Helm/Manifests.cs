@@ -13,27 +13,45 @@ internal sealed class Manifests(JsonNode[] objects)
     /// <summary>The file of the packaged chart.</summary>
     public static readonly Lazy<Task<string>> Chart = new(() => Deliverables.ChartAsync(AppContext.BaseDirectory));
 
-    public static async Task<Manifests> RenderAsync(params string[] values)
+    public static async Task<Manifests> RenderAsync(params string[] values) =>
+        Of(await HelmAsync(["template", "zk"], values));
+
+    /// <summary>Helm prints notes only when it installs, so a copy of the chart puts them into an object.</summary>
+    public static async Task<string> NotesAsync(params string[] values)
     {
-        var documents = (await HelmAsync(["template", "zk"], values)).Success().Split("\n---\n");
-        var yaml = new DeserializerBuilder().WithDuplicateKeyChecking().Build();
-        var nodes = documents.Select(text => JsonSerializer.SerializeToNode(yaml.Deserialize(text)));
-        return new([.. nodes.OfType<JsonNode>()]);
+        Prerequisites.Require("helm");
+        using var copy = new TempDirectory();
+        (await PackagingScript.RunAsync(new("tar", ["-xzf", await Chart.Value, "-C", copy.Path]))).Success();
+        await File.WriteAllTextAsync(
+            copy.File("quoll/templates/notes.yaml"),
+            "kind: Notes\ntext: {{ include \"quoll/templates/NOTES.txt\" . | quote }}\n");
+        return Of(await RunAsync(["template", "zk", copy.File("quoll")], values)).One("Notes").Text("text");
     }
 
     public static async Task<PackagingScript> HelmAsync(string[] command, params string[] values)
     {
         Prerequisites.Require("helm");
-        var chart = await Chart.Value;
-        var options = values.Prepend("image.repository=quoll")
-            .Select(value => value[0] == '-' ? value : $"--set={value}");
-        return await PackagingScript.RunAsync(
-            new ProcessStartInfo("helm", [.. command, chart, "--namespace=shop", .. options]));
+        return await RunAsync([.. command, await Chart.Value], values);
     }
 
     public IEnumerable<JsonNode> All(string kind) => objects.Where(each => each.Text("kind") == kind);
 
     public JsonNode One(string kind) => All(kind).Single();
+
+    private static Task<PackagingScript> RunAsync(string[] command, string[] values)
+    {
+        var options = values.Prepend("image.repository=quoll")
+            .Select(value => value[0] == '-' ? value : $"--set={value}");
+        return PackagingScript.RunAsync(new ProcessStartInfo("helm", [.. command, "--namespace=shop", .. options]));
+    }
+
+    private static Manifests Of(PackagingScript rendering)
+    {
+        var documents = rendering.Success().Split("\n---\n");
+        var yaml = new DeserializerBuilder().WithDuplicateKeyChecking().Build();
+        var nodes = documents.Select(text => JsonSerializer.SerializeToNode(yaml.Deserialize(text)));
+        return new([.. nodes.OfType<JsonNode>()]);
+    }
 }
 
 /// <summary>Reads parts of an object by paths such as <c>spec.replicas</c>.</summary>

@@ -3,9 +3,11 @@ import itertools
 import re
 import select
 import socket
+import subprocess
 import threading
 import time
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 
 from kazoo.client import KazooClient
 from kazoo.exceptions import ConnectionLoss, SessionExpiredError, SessionMovedError
@@ -39,6 +41,34 @@ class Service:
                     if not (data := source.recv(65536)):
                         return
                     (server if source is client else client).sendall(data)
+
+
+class PortForward:
+    """Imitates kubectl port-forward, whose connections come from the pod's own loopback address."""
+
+    def __init__(self, release: Release, pod: str, port: int) -> None:
+        self._release, self._relay = release, f"kubectl exec --stdin {pod} -- nc -N 127.0.0.1 {port}"
+        self._listener = socket.create_server(("127.0.0.1", port))
+        background(self._accept)
+
+    def _accept(self) -> None:
+        while True:
+            with self._listener.accept()[0] as client:
+                subprocess.Popen(["bash", "-c", self._relay], env=self._release.variables, stdin=client, stdout=client)
+
+
+@contextmanager
+def session_at(release: Release, ordinal: int) -> Iterator[str]:
+    """Keeps a session with client.pem at one server, and yields its id as the console shows it."""
+    own = f"{release.folder}/client.pem"
+    client = KazooClient(
+        f"{release.servers()[ordinal].address}:2281", timeout=20,
+        use_ssl=True, certfile=own, keyfile=own, ca=f"{release.folder}/trust.pem")
+    client.start(timeout=120)
+    try:
+        yield hex(client.client_id[0])
+    finally:
+        client.stop()
 
 
 class Writer:

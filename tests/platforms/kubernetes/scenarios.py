@@ -1,10 +1,13 @@
 """Each scenario gets an empty namespace. Release.follow runs a block of the manual."""
+import json
+import re
 import signal
 from pathlib import Path
 
-from certificates import TLS, admits, issue
-from clients import LeaderWatch, Writer
+from certificates import TLS, admits, issue, issue_for_browser
+from clients import LeaderWatch, PortForward, Writer, session_at
 from commands import until
+from control_plane import Json
 from release import AS_SUPER, IMAGE, UPGRADE, Release
 
 
@@ -238,6 +241,67 @@ def new_ca(zk: Release) -> None:
         writer.check()
 
 
+def console(zk: Release) -> None:
+    """With mutual TLS, the console shows all servers to the holder of a certificate, and nothing to other callers."""
+    def overview() -> Json:
+        return json.loads(zk.follow("api/v1/overview"))
+
+    def roles() -> list[str]:
+        return sorted(server["role"] for server in overview()["servers"] if server["isAsked"])
+
+    issue(zk, "old")
+    issue(zk, "foreign")
+    _upgrade_chart_and_then_image(zk)
+    issue_for_browser(zk, "old")
+    zk.follow("openssl pkcs12")
+    zk.variables["NAMESPACE"] = zk.namespace
+    PortForward(zk, "zk-quoll-0", 8080)
+    until("the console shows all roles", lambda: roles() == ["follower", "follower", "leader"])
+    healthy = overview()
+    assert healthy["headline"]["text"] == "Serving with a quorum, and can lose one more server.", healthy
+    assert all(server["znodes"] and server["uptimeMs"] for server in healthy["servers"]), healthy
+
+    # These requests use the address in the chart's notes, and the file for the browser.
+    (url, address), = re.findall(r"(https://(\S+))", zk.run("helm get notes zk"))
+    curl = f"curl --fail-with-body --no-progress-meter --cacert ca.pem --resolve {address}:127.0.0.1"
+    browser = f'{curl} --cert-type P12 --cert "console.p12:$(< console.password)"'
+    assert "data-overview=\"{" in zk.run(f"{browser} {url}")
+    names = [server["name"] for server in healthy["servers"]]
+    with session_at(zk, 0) as first, session_at(zk, 1) as second, session_at(zk, 2) as third:
+        listed = json.loads(zk.run(f"{browser} {url}/api/v1/sessions"))
+    found = {session["id"]: (session["server"], session["user"]) for session in listed["sessions"]}
+    assert [found.get(each) for each in (first, second, third)] == [(name, "CN=app") for name in names], listed
+    assert not listed["unasked"], listed
+    for caller in f"{curl} {url}", f"{curl} --cert foreign-client.pem {url}", f"{curl} http://127.0.0.1:8080":
+        for topic in "overview", "sessions", "znodes/":
+            zk.refuses(f"{caller}/api/v1/{topic}", "requires HTTPS with a trusted client certificate")
+
+    def reports_the_killed_server() -> bool:
+        state = overview()
+        is_named = any(finding["server"] == names[2] for finding in state["findings"])
+        return is_named and state["hasQuorum"] and state["headline"]["weight"] == "warn"
+
+    assert not reports_the_killed_server()
+    zk.kubelet.blocked.add((zk.namespace, "zk-quoll-2"))
+    zk.servers()[2].send(signal.SIGKILL)
+    until("the console reports the killed server", reports_the_killed_server)
+    assert overview()["servers"][2]["role"] == "silent"
+
+
+def _upgrade_chart_and_then_image(zk: Release) -> None:
+    """The chart's settings for TLS reach an installed release, and the last release's image starts with them."""
+    zk.run(f'helm install zk "$RELEASED_CHART" {IMAGE} {TLS} --wait')
+    image = zk.servers()[0].spec["containers"][0]["image"]
+    with Writer(zk) as writer:
+        zk.upgrade(f"--set image.tag={image.split(':')[-1]}")
+        writer.check()
+        assert "admin.portUnification=true" in zk.inside(0, "cat /conf/zoo.cfg")
+        zk.upgrade("--set image.tag=")
+        writer.check()
+    assert zk.servers()[0].spec["containers"][0]["image"] != image
+    zk.await_names()
+
+
 def new_secrets(zk: Release) -> None:
     zk.install()
     password, secret = (zk.inside(0, f"cat /secret/{key}") for key in ("super-password", "session-secret"))
@@ -289,5 +353,5 @@ def without_helm(zk: Release) -> None:
 
 # The longest come first.
 ALL = {scenario.__name__.replace("_", "-"): scenario for scenario in [
-    restarts, new_secrets, scaling_with_tls, scaling, last_release, repairs, new_ca, disks, lost_quorum, own_choices,
-    without_helm]}
+    restarts, new_secrets, scaling_with_tls, scaling, last_release, repairs, new_ca, console, disks, lost_quorum,
+    own_choices, without_helm]}

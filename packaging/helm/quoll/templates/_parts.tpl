@@ -64,10 +64,12 @@ ssl.quorum.keyStore.location=/tls
 {{- include "quoll.keys" $defaults }}{{ include "quoll.keys" $keys }}
 {{- end }}
 
+{{/* With admin.portUnification, a browser can show its certificate by HTTPS, and the probes keep using HTTP. */}}
 {{- define "quoll.config" -}}
 {{- $stores := dict "ssl.trustStore.location" "/tls" "ssl.quorum.trustStore.location" "/tls" -}}
+{{- $withTls := merge (dict "admin.portUnification" true) $stores -}}
 {{ include "quoll.ownConfig" . }}
-{{ include "quoll.keysWithDefaults" (list .Values.config (ternary $stores dict .Values.tls.enabled)) }}
+{{ include "quoll.keysWithDefaults" (list .Values.config (ternary $withTls dict .Values.tls.enabled)) }}
 {{- end }}
 
 {{/* Commands in the pods verify the servers with the trust store by which the servers verify each other. */}}
