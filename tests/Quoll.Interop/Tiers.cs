@@ -35,7 +35,7 @@ internal sealed class Tiers(IXunitTestAssembly assembly) : XunitTestFrameworkDis
     public static readonly string[] Extended =
     [
         "Admin.ConsoleBuildTests.An_open_page*", "Admin.ConsoleChoreTests.*", "Admin.ConsoleUndeleteTests.*",
-        "Admin.FeedLimitTests.*",
+        "Admin.ConsoleCertificateTests.*", "Admin.FeedLimitTests.*",
         "Backups.Seeded*", "Backups.TemporaryAclTests.*",
         "Docs.CompatibilityTests.The_commands_and_configurations_of_a_release*", "Docs.OwnNamesTests.*",
         "Docs.Package*",

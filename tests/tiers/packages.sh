@@ -31,7 +31,7 @@ all_packages=(
   tmux fish zsh
   # The checks of the package and its services
   systemd systemd-container lintian
-  prometheus chromium
+  prometheus chromium libnss3-tools
   # A container engine, which loads and runs the image
   podman crun netavark
 )

@@ -1,0 +1,177 @@
+using System.Text.Json.Nodes;
+using Quoll.Client;
+using Quoll.Interop.Clients;
+using Quoll.Interop.Security;
+using Quoll.Interop.Servers;
+
+namespace Quoll.Interop.Admin;
+
+/// <summary>
+/// The console on the ensemble of <c>quoll init</c>, in a Chromium that has imported the admin's certificate (the
+/// console's <c>test/certificate.ts</c>). The console is the first server's, and the clients use the second.
+/// </summary>
+[Trait("server", "Quoll")]
+public sealed class ConsoleCertificateTests(ConsoleCopy copy) : IAsyncDisposable
+{
+    private const StringComparison Ordinal = StringComparison.Ordinal;
+    private const string Partial = "are not shown";
+    private static readonly TimeSpan Within = TimeSpan.FromMinutes(1);
+
+    private readonly InitEnsemble _ensemble = new();
+    private readonly TempDirectory _browserHome = new();
+    private readonly List<ClientProgram> _programs = [];
+    private ClientProgram _browser = null!;
+    private ZooKeeperClient? _app;
+
+    private ServerProcess Second => _ensemble.Servers[1];
+
+    public async ValueTask DisposeAsync()
+    {
+        _programs.ForEach(program => program.Dispose());
+        if (_app is not null)
+            await _app.DisposeAsync();
+        await _ensemble.DisposeAsync();
+        _browserHome.Dispose();
+    }
+
+    [Fact]
+    public async Task Each_page_shows_all_servers_and_names_the_one_that_is_killed()
+    {
+        var app = await StartAsync();
+        await app.CreateAsync("/app/config", "retries=3");
+        await app.CreateAsync("/app/hot", "");
+        StartQuoll("lock", "/app/lock", "--", "sleep", "3600");
+        using var end = new CancellationTokenSource();
+        var reads = ReadAsync(app, "/app/hot", end.Token);
+
+        await OpenAsync("servers", "3 servers, all configured alike");
+        var overview = await OpenAsync("overview", "can lose one more server", "3 of 3 voters up", "Requests/s");
+        Assert.DoesNotContain(Partial, overview, Ordinal);
+        Assert.All(await OpenPagesOfClientsAsync(app), page => Assert.DoesNotContain(Partial, page, Ordinal));
+
+        var lost = _ensemble.Servers[2];
+        lost.Kill();
+        await _ensemble.LeaderAsync();
+        overview = await OpenAsync("overview", "2 of 3 voters up", $"{lost.Address} does not answer", "only 2 of 3");
+        Assert.Equal(1, overview.AsSpan().Count("2 of 3 servers"));
+        var servers = await OpenAsync("servers", "no answer", Partial, "Transaction logs");
+        Assert.DoesNotContain("difference", servers, StringComparison.OrdinalIgnoreCase);
+        await OpenPagesOfClientsAsync(app);
+        await OpenAsync("sessions", "At least", $"The sessions of {lost.Place.Address} {Partial}");
+
+        await end.CancelAsync();
+        await reads;
+        await _browser.FinishAsync();
+    }
+
+    [Fact]
+    public async Task The_owner_of_the_certificate_edits_without_a_password()
+    {
+        var app = await StartAsync();
+        await app.CreateAsync("/app/config", "retries=3");
+        await app.DeleteAsync("/app/config");
+
+        await OpenAsync("changes/app", "Undo delete…");
+        var dialog = await DoAsync("click", "text=Undo delete…", "a client that logs in as CN=admin");
+        Assert.DoesNotContain("password", dialog, StringComparison.OrdinalIgnoreCase);
+        Assert.DoesNotContain("quoll serve", dialog, Ordinal);
+        await DoAsync("click", "dialog .main", "Editing as CN=admin", "Restore 1 znode");
+        await DoAsync("click", "dialog button:has-text('Restore 1 znode')");
+
+        await UntilExistsAsync(app, "/app/config");
+        Assert.Equal("retries=3", (await app.GetAsync("/app/config")).Text);
+        await _browser.FinishAsync();
+    }
+
+    [Fact]
+    public async Task A_job_stays_in_the_list_when_its_last_instance_has_ended_also_after_a_reload()
+    {
+        var app = await StartAsync();
+        var unseen = await StartJobAsync(app, "/app/jobs/cleanup");
+        await EndAsync(unseen);
+        var page = await OpenAsync("recipes", "There are no locks", "or if it is below /jobs.");
+        Assert.DoesNotContain("/app/jobs/cleanup", page, Ordinal);
+
+        // The job that has an instance leads to the one beside it.
+        var report = await StartJobAsync(app, "/app/jobs/report");
+        await DoAsync("stay", "", "/app/jobs/report 1 instance", "/app/jobs/cleanup no instance");
+
+        await EndAsync(report);
+        await DoAsync("stay", "", "/app/jobs/report no instance");
+        await OpenAsync("recipes", "/app/jobs/report no instance", "/app/jobs/cleanup no instance");
+        await _browser.FinishAsync();
+    }
+
+    private static Task UntilExistsAsync(ZooKeeperClient client, string path) =>
+        Deadline.UntilAsync(Within, $"{path} exists", async () => await client.ExistsAsync(path) is not null);
+
+    private static async Task EndAsync(ClientProgram job)
+    {
+        job.Terminate();
+        await job.EndAsync();
+    }
+
+    /// <summary>Gives the page "Load" something to show.</summary>
+    private static async Task ReadAsync(ZooKeeperClient client, string path, CancellationToken end)
+    {
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
+        while (!end.IsCancellationRequested && await pace.WaitForNextTickAsync(CancellationToken.None))
+            await client.GetAsync(path, cancellationToken: CancellationToken.None);
+    }
+
+    private async Task<ZooKeeperClient> StartAsync()
+    {
+        Prerequisites.Require("chromium", "certutil", "pk12util");
+        await copy.CompileAsync();
+        await _ensemble.StartAsync("app");
+        var script = Path.Combine(copy.Path, "node_modules/.cache/compiled/test/certificate.js");
+        var address = $"https://{_ensemble.Servers[0].Place.Address}:{_ensemble.ConsolePort}";
+        _programs.Add(_browser =
+            ClientProgram.Start("node", script, address, _ensemble.FolderOf("admin"), _browserHome.Path));
+        var options = new ZooKeeperClientOptions
+        {
+            ConnectionString = Second.Address,
+            Tls = _ensemble.OptionsOf("app").Tls,
+        };
+        return _app = await ZooKeeperClient.ConnectAsync(options);
+    }
+
+    private ClientProgram StartQuoll(string command, params string[] arguments)
+    {
+        var configuration = $"{_ensemble.FolderOf("app")}/client.cfg";
+        _programs.Add(ClientProgram.Start(
+            ServerCommand.QuollProgram,
+            [command, "--server", Second.Address, "--client-configuration", configuration, .. arguments]));
+        return _programs[^1];
+    }
+
+    private async Task<ClientProgram> StartJobAsync(ZooKeeperClient client, string path)
+    {
+        var job = StartQuoll("cron", path, "--schedule", "@yearly", "--", "true");
+        await UntilExistsAsync(client, $"{path}/record");
+        return job;
+    }
+
+    /// <summary>Only the second server knows the address, the user, the requests and the watches of a client.</summary>
+    private async Task<string[]> OpenPagesOfClientsAsync(ZooKeeperClient app) =>
+    [
+        await OpenAsync("znodes/app/config", "retries=3", "CN=app"),
+        await OpenAsync("recipes/app/lock", "Locks and jobs", "holds", $"{Second.Place.Address}"),
+        await OpenAsync("sessions", "CN=app holds /app/lock"),
+        await OpenAsync($"sessions/{app.Session}", $"User CN=app Server {Second.Address}"),
+        await OpenAsync("changes/app", "created /app/config"),
+        await OpenAsync("load", "getData", "/app/hot"),
+        await OpenAsync("memory", "/app", $"{Second.Place.Address}"),
+    ];
+
+    private Task<string> OpenAsync(string view, params string[] texts) =>
+        DoAsync("open", view, ["Signed in as CN=admin", .. texts]);
+
+    /// <summary>Acts in the browser, waits until the page has these texts, and returns all its text.</summary>
+    private Task<string> DoAsync(string action, string target, params string[] texts)
+    {
+        var line = new JsonArray([action, target, .. texts]).ToJsonString();
+        _browser.Send(line);
+        return _browser.ExpectAsync(_ => true, line);
+    }
+}
