@@ -1,31 +1,44 @@
-// Takes the console's pictures for the documentation: node picture.mjs ADDRESS DIRECTORY. pictures.sh starts what is on them.
-import { launch } from './browser.mjs';
+// Takes the console's pictures for the documentation. pictures.sh starts what is on them.
+// Usage: node picture.mjs ADDRESS CLIENT_FOLDER BROWSER_FOLDER DIRECTORY
+import { launchAs } from './browser.mjs';
 
-const [address, directory] = process.argv.slice(2);
-const browser = await launch();
-const page = await browser.newPage({ viewport: { width: 1280, height: 840 }, reducedMotion: 'reduce' });
-const { changes } = await (await fetch(`${address}/api/v1/changes?below=/app`)).json();
-for (const [name, view, seconds] of [
-  ['console', 'overview', 35],
-  ['console-recipes', 'recipes/locks/report', 3],
-  ['console-znodes', 'znodes/app/checkout/config', 2],
-  ['console-sessions', 'sessions', 5],
-  ['console-changes', `changes/app?since=${changes.find(change => change.kind === 'set').zxid}`, 2],
-  ['console-servers', 'servers', 2],
-  ['console-load', 'load', 2],
-  ['console-memory', 'memory', 2],
-]) {
-  await page.goto(`${address}/#/${view}`);
-  if (name === 'console-recipes') await page.click('text=Read from the transaction log');
-  await page.waitForTimeout(seconds * 1000);
+/** With a longer history, the charts would span 15 minutes. */
+const HISTORY = 288_000;
+
+const [address, client, home, directory] = process.argv.slice(2);
+const browser = await launchAs(client, home, { width: 1280, height: 840 });
+const page = await browser.newPage();
+const ask = question => page.evaluate(async url => (await fetch(url)).json(), `/api/v1/${question}`);
+
+async function take(name) {
+  await page.waitForTimeout(3000);
   await page.mouse.move(0, 0);
   await page.screenshot({ path: `${directory}/${name}.png` });
 }
-await page.goto(`${address}/#/changes/app`);
+
+await page.goto(`${address}/#/servers`);
+const { changes } = await ask('changes?below=/shop/checkout'),
+  { samples } = await ask('history');
+await page.waitForTimeout(samples[0].at + HISTORY - Date.now());
+await page.reload();
+for (const [name, view] of [
+  ['console', 'overview'],
+  ['console-recipes', 'recipes/billing/locks/ledger'],
+  ['console-jobs', 'recipes/billing/jobs/send-invoices'],
+  ['console-znodes', 'znodes/shop/checkout/config'],
+  ['console-sessions', 'sessions'],
+  ['console-changes', `changes/shop/checkout?since=${changes.find(change => change.kind === 'set').zxid}`],
+  ['console-servers', 'servers'],
+  ['console-load', 'load'],
+  ['console-memory', 'memory'],
+]) {
+  await page.goto(`${address}/#/${view}`);
+  if (name === 'console-recipes') await page.click('text=Read from the transaction log');
+  await take(name);
+}
+await page.goto(`${address}/#/changes/shop/search`);
 await page.click('text=Undo delete…');
-await page.fill('dialog [name=user]', 'ops');
-await page.fill('dialog [name=password]', 'secret');
-await page.keyboard.press('Enter');
-await page.waitForSelector('text=Restore 2 znodes');
-await page.screenshot({ path: `${directory}/console-undelete.png` });
+await page.click('dialog button:text-is("Enable editing")');
+await page.waitForSelector('text=Restore 3 znodes');
+await take('console-undelete');
 await browser.close();
