@@ -115,6 +115,9 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
 
     internal ZooKeeperClient WithoutRoot => new(_host, "", _boundTo, _containers);
 
+    /// <inheritdoc cref="SessionHost.LastAttempt"/>
+    internal string? LastAttempt => _host.LastAttempt;
+
     /// <summary>Returns this client with other <see cref="ZooKeeperClientOptions.ContainersBelow"/>.</summary>
     internal ZooKeeperClient WithContainersBelow(IEnumerable<string> paths) =>
         new(_host, Root, _boundTo, new ContainerPaths(Root, paths));

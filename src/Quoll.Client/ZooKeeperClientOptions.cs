@@ -61,7 +61,7 @@ public sealed record ZooKeeperClientOptions
     public bool KeepsToWhatItHasSeen { get; init; }
 
     /// <summary>Returns the TLS options for a new connection, so that certificates can change; null to connect without TLS. The client
-    /// verifies host names unless these options say otherwise.</summary>
+    /// verifies host names unless these options say otherwise. See <see cref="TlsFromPemFiles"/>.</summary>
     public Func<SslClientAuthenticationOptions>? Tls { get; init; }
 
     /// <summary>The client's identities, which it sends on each connection before any request.</summary>
@@ -125,6 +125,19 @@ public sealed record ZooKeeperClientOptions
     /// <summary>Checks these options as the client's constructor does.</summary>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     public void Validate() => ParseServers();
+
+    /// <summary>
+    /// Returns a value for <see cref="Tls"/> from PEM files, such as <c>ca.pem</c> and <c>client.pem</c> in a client's
+    /// folder of <c>quoll init</c>. Each connection reads them again, so a renewed certificate needs no restart.
+    /// </summary>
+    /// <param name="caFile">The CAs of the servers; null for those that the system trusts.</param>
+    /// <param name="certificateFile">The client's certificate, followed by its intermediate CAs; null for none.</param>
+    /// <param name="keyFile">That certificate's key; null if the certificate's file has it.</param>
+    /// <param name="keyPassword">The password of that key; null if it is not encrypted.</param>
+    /// <exception cref="ArgumentException">A file is missing, unreadable or unusable. The message names it.</exception>
+    public static Func<SslClientAuthenticationOptions> TlsFromPemFiles(
+        string? caFile, string? certificateFile = null, string? keyFile = null, string? keyPassword = null) =>
+        new TlsFiles(caFile, certificateFile, keyFile, keyPassword).Open();
 
     internal ServerAddresses ParseServers()
     {

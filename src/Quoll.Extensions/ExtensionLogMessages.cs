@@ -37,4 +37,9 @@ internal static partial class ExtensionLogMessages
         "The settings at and below {Path} were not loaded, because the client has no permission to read that znode. "
         + "Check the znode's ACL and the client's login.")]
     public static partial void SettingNotReadable(this ILogger logger, string path);
+
+    [LoggerMessage(619, LogLevel.Warning,
+        "No settings were loaded from {Path}, because that znode does not exist. If this application has a subtree of "
+        + "its own, add it to the connection string, as in zk1:2281/app.")]
+    public static partial void MayLackRoot(this ILogger logger, string path);
 }

@@ -82,7 +82,7 @@ internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, ID
         var cache = NewCache(client);
         try
         {
-            if (await ReadAsync(cache).ConfigureAwait(false) is { } why)
+            if (await ReadAsync(client, cache).ConfigureAwait(false) is { } why)
                 StartWithout(why);
         }
         catch
@@ -102,17 +102,19 @@ internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, ID
         new(client, _path, new TreeCacheOptions { WatchesEachToo = true, OnUnreadable = _logger.SettingNotReadable });
 
     // Returns null if the settings are valid, and otherwise the reason why they were not read.
-    private async Task<string?> ReadAsync(TreeCache cache)
+    private async Task<string?> ReadAsync(ZooKeeperClient client, TreeCache cache)
     {
         try
         {
             await cache.Ready.WaitAsync(_options.LoadTimeout, Time, _stop.Token).ConfigureAwait(false);
+            if (cache.Snapshot.Root is null && client is { Root: "", Options.Tls: not null })
+                _logger.MayLackRoot(_path);
             return TryTake(cache.Snapshot, out _);
         }
         catch (TimeoutException)
         {
             return $"no server at '{_clientOptions.ConnectionString}' returned the znodes within "
-                + $"{_options.LoadTimeout.TotalSeconds} s.";
+                + $"{_options.LoadTimeout.TotalSeconds} s. {client.LastAttempt}".TrimEnd();
         }
         catch (ZooKeeperException e)
         {

@@ -24,6 +24,8 @@ internal sealed class ZooKeeperHealthCheck(ZooKeeperClient client) : IHealthChec
             ["session"] = state.Session?.ToString() ?? "",
             ["lease_seconds"] = Math.Max(left.TotalSeconds, 0),
         };
-        return Task.FromResult(new HealthCheckResult(status, $"{state.State} {state.Server}. {state.Reason}".TrimEnd(), null, data));
+        var why = state.Reason ?? (state.State == ConnectionState.Connecting ? client.LastAttempt : null);
+        var text = state.Server is null ? $"{state.State}. {why}" : $"{state.State} {state.Server}. {why}";
+        return Task.FromResult(new HealthCheckResult(status, text.TrimEnd(), null, data));
     }
 }

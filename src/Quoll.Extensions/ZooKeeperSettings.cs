@@ -1,3 +1,4 @@
+using System.Net.Security;
 using System.Text;
 using System.Text.RegularExpressions;
 using Quoll.Client;
@@ -93,11 +94,21 @@ public sealed class ZooKeeperSettings
             FollowsConfiguration = FollowsConfiguration,
             Credentials = [.. CredentialOf("sasl", Sasl), .. CredentialOf("digest", Digest)],
             DefaultAcl = DefaultAcl?.Split(',', StringSplitOptions.TrimEntries).Select(ToAclEntry).ToArray(),
-            Tls = TlsFiles.Of(this),
+            Tls = OpenTlsFiles(),
         };
         var paths = ContainersBelow?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         options = options with { ContainersBelow = paths ?? options.ContainersBelow };
         return Adjust is null ? options : Adjust(options);
+    }
+
+    private Func<SslClientAuthenticationOptions>? OpenTlsFiles()
+    {
+        if (!Tls && (TlsCaFile ?? TlsCertificateFile) is not null)
+            throw new ArgumentException("TlsCaFile and TlsCertificateFile need \"Tls\": true.");
+
+        // Without TLS, this still refuses a key that has no certificate.
+        var files = new TlsFiles(TlsCaFile, TlsCertificateFile, TlsKeyFile, TlsKeyPassword) { Prefix = "Tls" }.Open();
+        return Tls ? files : null;
     }
 
     private static Credential[] CredentialOf(string scheme, string? secret) =>

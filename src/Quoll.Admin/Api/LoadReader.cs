@@ -30,8 +30,14 @@ internal sealed class LoadReader(PeerLoop loop, OtherServers others, Overview ov
             loop.Samples.Read(RequestMeter.Now),
             (about, sample) => WithClient(sample, about) with { Path = Shown(sample.Path, about, identities) });
         var server = overview.OwnName;
-        return LoadRows.Merge([(server, LoadRows.Of(server, samples))], limit);
+        var load = LoadRows.Merge([(server, LoadRows.Of(server, samples))], limit);
+        return load with { Rows = await MapAsync(load.Rows, WithUser) };
     }
+
+    private static LoadRow WithUser(Introspection about, LoadRow row) =>
+        row.Session is not "" && about.ClientOf(Convert.ToInt64(row.Session, 16)) is { } client
+            ? row with { User = SessionList.UserOf(client) }
+            : row;
 
     // A program that connects for each request would otherwise be many quiet clients.
     private static RequestSample WithClient(RequestSample sample, Introspection about) =>

@@ -49,7 +49,11 @@ internal sealed class SessionList(PeerLoop loop, RecipeFinder recipes, OtherServ
     public async Task<ConnectionLines> ReadLinesAsync(SessionQuery query)
     {
         var (total, shown) = await FindAsync(query);
-        return new(total, [.. shown.Select(each => ClientReport.LineOf(each.Connection, each.RequestsPerSecond))]);
+        return new(total, [.. shown.Select(each => ClientReport.LineOf(each.Connection, each.RequestsPerSecond))])
+        {
+            Users = shown.Select(each => (each.Id, User: UserOf(each.Connection))).Where(each => each.User is not null)
+                .DistinctBy(each => each.Id).ToDictionary(each => each.Id, each => each.User!),
+        };
     }
 
     private async Task<(int Total, List<Listed> Shown)> FindAsync(SessionQuery query)
@@ -66,6 +70,10 @@ internal sealed class SessionList(PeerLoop loop, RecipeFinder recipes, OtherServ
             await CountEphemeralsAsync(found);
         return (found.Count, [.. First(found, query)]);
     }
+
+    // Anybody can claim any name by digest, and without a colon that name is the password.
+    public static string? UserOf(Core.Requests.Client client) =>
+        Array.Find(client.Identities, identity => identity.Scheme is "sasl" or "x509")?.Name;
 
     /// <summary>Milliseconds since the last answer to a client, which it also gets to its pings; 0 after a reset of the numbers.</summary>
     public static long SilentFor(Core.Requests.Client client, long now) =>
@@ -137,10 +145,7 @@ internal sealed class SessionList(PeerLoop loop, RecipeFinder recipes, OtherServ
             new(Id, Client, server, TimeoutMs, SilentMs, Requests, Watches, Ephemerals, [])
             {
                 RequestsPerSecond = RequestsPerSecond,
-                User = connection.Identities.Where(IsChecked).Select(AccessControl.NameOf).FirstOrDefault(),
+                User = UserOf(connection),
             };
-
-        // Anybody can claim any name by digest, and without a colon that name is the password.
-        private static bool IsChecked(ProvedIdentity identity) => identity.Scheme is "sasl" or "x509";
     }
 }

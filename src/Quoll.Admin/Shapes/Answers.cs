@@ -116,7 +116,11 @@ internal sealed record SessionAnswer(
 }
 
 /// <summary>The answer to <c>view cons</c>: the number of sessions, and the lines of the first ones.</summary>
-internal sealed record ConnectionLines(int Total, IReadOnlyList<string> Lines);
+internal sealed record ConnectionLines(int Total, IReadOnlyList<string> Lines)
+{
+    /// <summary>The user of each session that has proved one. Null from an older version.</summary>
+    public IReadOnlyDictionary<string, string>? Users { get; init; }
+}
 
 internal sealed record LoadAnswer(
     int Seconds, bool Sampled, double RequestsPerSecond, bool More, IReadOnlyList<LoadRow> Rows,
@@ -125,7 +129,11 @@ internal sealed record LoadAnswer(
 /// <summary>The session is empty for the closed connections of an address, which count together.</summary>
 internal sealed record LoadRow(
     string Server, string Session, string Client, string Operation, string? Path, double RequestsPerSecond,
-    double BytesPerSecond);
+    double BytesPerSecond)
+{
+    /// <summary>The SASL user or the certificate's subject; null if the client has proved none, or has left.</summary>
+    public string? User { get; init; }
+}
 
 internal sealed record SizesAnswer(
     string Path, int Znodes, long Bytes, int Withheld, bool More, IReadOnlyList<SubtreeSize> Children);

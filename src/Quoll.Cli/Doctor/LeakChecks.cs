@@ -51,7 +51,7 @@ internal static class LeakChecks
         var what = $"{server.Name} has {server.Watches} watches for {server.Connections} connections, "
             + "so a client may leak them.";
         var advice = server.Program.StartsWith("quoll-", StringComparison.Ordinal)
-            ? "To see which client, log in as the superuser, with --auth."
+            ? "To see which client, run doctor as the superuser."
             : "Apache's server lists them by session with the four-letter word wchc, which can pause the server.";
         return [Finding.Warn(what, advice)];
     }
@@ -66,7 +66,7 @@ internal static class LeakChecks
         [
             Finding.Warn(
                 "A znode has so many children that Java's client cannot read their list by default.",
-                "To see its path, log in as the superuser, with --auth."),
+                "To see its path, run doctor as the superuser."),
         ];
     }
 }

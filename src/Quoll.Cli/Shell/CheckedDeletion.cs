@@ -213,7 +213,7 @@ internal sealed class CheckedDeletion(Invocation invocation, ZooKeeperClient cli
         if (refused > 0)
         {
             invocation.Console.Error($"Insufficient permission : {_firstRefused}\n"
-                + $"You may not delete {Plural.Of(refused, "znode")}. Add an identity with addauth or --auth.");
+                + $"You may not delete {Plural.Of(refused, "znode")}. {LoginAdvice.AfterRefusal(invocation)}");
             invocation.ExitCode = ExitCode.Refused;
         }
 

@@ -23,7 +23,7 @@ internal static class Errors
         {
             ErrorCode.NoNode when e is not TransactionFailedException => null,
             ErrorCode.NoAuth => "whoami shows your identities, and getAcl shows who has access. "
-                + "Add an identity with addauth or --auth.",
+                + LoginAdvice.AfterRefusal(client?.Options),
             ErrorCode.InvalidAcl => "Check the ACL's schemes and ids. Another possible cause is the servers' "
                 + "inheritAcls setting: it rejects an open ACL (the default) "
                 + "if the parent has no restricted ACL to inherit. "

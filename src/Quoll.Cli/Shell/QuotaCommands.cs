@@ -20,16 +20,16 @@ internal static class QuotaCommands
         var path = ShellCommands.Path(shell);
         return shell.Define("listquota", "Show a znode's quota and its current use.\nquoll listquota /app", async invocation =>
         {
-            var (client, at) = (await invocation.ConnectAsync(), invocation.Get(path));
+            var (client, at, named) = await FromTopAsync(invocation, path);
             if (await client.TryGetAsync(Limits(at), invocation.Stop) is not { } limits)
             {
-                invocation.Show($"absolute path is {Limits(at)}\nquota for {at} does not exist.", "", () => null);
+                invocation.Show($"absolute path is {Limits(at)}\nquota for {named} does not exist.", "", () => null);
                 return;
             }
 
             var (quota, used) = (QuotaText.Parse(limits.Data), QuotaText.Parse((await client.GetAsync(Stats(at), invocation.Stop)).Data));
             invocation.Show(
-                $"absolute path is {Limits(at)}", $"Output quota for {at} {quota}\nOutput stat for {at} {used}",
+                $"absolute path is {Limits(at)}", $"Output quota for {named} {quota}\nOutput stat for {named} {used}",
                 () => new JsonObject { ["quota"] = ToJson(quota), ["stat"] = ToJson(used) });
         }, path);
     }
@@ -44,14 +44,14 @@ internal static class QuotaCommands
         ];
         return shell.Define("setquota", "Limit the znodes or bytes below a path.\nquoll setquota -N 10000 /app", async invocation =>
         {
-            var (client, at) = (await invocation.ConnectAsync(), invocation.Get(path));
+            var (client, at, named) = await FromTopAsync(invocation, path);
             if (at.StartsWith(Root, StringComparison.Ordinal))
                 throw new UsageException($"cannot set a quota under the path: {Root}");
             var given = limits.Zip(Keys).Where(each => invocation.Parsed.GetResult(each.First) is { Implicit: false }).ToList();
             if (given.Count == 0)
                 throw new UsageException("A limit is missing: -n, -b, -N or -B.");
             if (await client.ExistsAsync(at, invocation.Stop) is null)
-                throw new ShellException($"{at} does not exist.");
+                throw new ShellException($"{named} does not exist.");
             await CheckOthersAsync(client, at, invocation.Stop);
             var existing = await client.TryGetAsync(Limits(at), invocation.Stop);
             var quota = existing is { } znode ? QuotaText.Parse(znode.Data) : new QuotaText();
@@ -78,10 +78,10 @@ internal static class QuotaCommands
             [Flag("-n", "soft znode"), Flag("-b", "soft byte"), Flag("-N", "hard znode"), Flag("-B", "hard byte")];
         return shell.Define("delquota", "Remove a znode's quota, or some of its limits.\nquoll delquota -n /app", async invocation =>
         {
-            var (client, at) = (await invocation.ConnectAsync(), invocation.Get(path));
+            var (client, at, named) = await FromTopAsync(invocation, path);
             if (await client.TryGetAsync(Limits(at), invocation.Stop) is not { } znode)
             {
-                invocation.Show(() => $"Quota does not exist for {at}", () => null);
+                invocation.Show(() => $"Quota does not exist for {named}", () => null);
                 return;
             }
 
@@ -97,6 +97,14 @@ internal static class QuotaCommands
                 quota[key] = -1;
             await client.SetAsync(Limits(at), Write(quota), znode.Stat.Version, invocation.Stop);
         }, [path, .. limits]);
+    }
+
+    // Servers read only the quotas below their own /zookeeper, whatever the root of the connection string is.
+    private static async Task<(ZooKeeperClient Client, string FullPath, string Named)> FromTopAsync(
+        Invocation invocation, Argument<string> path)
+    {
+        var (client, at) = (await invocation.ConnectAsync(), invocation.Get(path));
+        return (client.WithoutRoot, at == "/" && client.Root.Length > 0 ? client.Root : client.Root + at, at);
     }
 
     // Also deletes the parents that existed only for this quota.

@@ -19,6 +19,6 @@ internal static class ReadableWalk
         }
 
         if (invocation.ExitCode == ExitCode.Refused)
-            invocation.Console.Error("The result is partial. Add an identity with addauth or --auth.");
+            invocation.Console.Error($"The result is partial. {LoginAdvice.AfterRefusal(invocation)}");
     }
 }

@@ -61,7 +61,7 @@ internal static class SessionsCommand
             : new([], 0, EnsembleState.SilenceOf(server.Answer));
     }
 
-    private static string Table(IEnumerable<ShellConnection> clients, ShellConsole console)
+    private static string Table(List<ShellConnection> clients, ShellConsole console)
     {
         var rows = clients.Select(client => new[]
         {
@@ -70,6 +70,10 @@ internal static class SessionsCommand
             $"{client.Field("minlat")}/{client.Field("avglat")}/{client.Field("maxlat")}", client.Field("lop"),
         });
         string[] less = [" latency min/avg/max", " queued", " timeout", "last request", " connected"];
-        return string.Join('\n', TextTable.Write(Heads, rows, TextTable.RoomOf(console), less));
+
+        // A further column would shift the fields that scripts count.
+        string?[] users = console.IsTerminal ? [.. clients.Select(client => client.User)] : [];
+        (var heads, rows) = TextTable.WithUsers("user", Heads, rows, users, place: 2);
+        return string.Join('\n', TextTable.Write(heads, rows, TextTable.RoomOf(console), less));
     }
 }

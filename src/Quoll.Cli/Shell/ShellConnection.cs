@@ -17,6 +17,9 @@ internal sealed partial record ShellConnection(string Server, string Address, IR
     /// <summary>The session, as 0x…; empty if the connection has none, such as that of a four-letter word.</summary>
     public string Session => Field("sid");
 
+    /// <summary>The SASL user or the certificate's subject; null if there is none, or the server does not say.</summary>
+    public string? User { get; init; }
+
     public long Received => Number("recved");
 
     public long Queued => Number("queued");
@@ -41,7 +44,12 @@ internal sealed partial record ShellConnection(string Server, string Address, IR
         var (name, questions, stop) = (server.Server, survey.Questions, invocation.Stop);
         var (lines, why) = await questions.ViewAsync(server, $"cons?{query}", PeerJson.Default.ConnectionLines, stop);
         if (lines is not null)
-            return Others([.. lines.Lines.SelectMany(line => Parse(name, line))], lines.Total);
+        {
+            var named = lines.Lines.SelectMany(line => Parse(name, line))
+                .Select(client => client with { User = lines.Users?.GetValueOrDefault(client.Session) });
+            return Others([.. named], lines.Total);
+        }
+
         var (answer, silence) = await FourLetterWord.AskAsync(name, "cons", invocation.Tls, stop, questions.Dialer);
         if (string.IsNullOrEmpty(answer))
             return new([], 0, $"{name} does not answer: {(answer is null ? silence : why)}");

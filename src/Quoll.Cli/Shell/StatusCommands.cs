@@ -88,6 +88,7 @@ internal static class StatusCommands
         ["server"] = client.Server,
         ["client"] = client.Address,
         ["fields"] = JsonAnswer.Fields(client.Fields),
+        ["user"] = client.User,
     };
 
     /// <summary>The servers of <c>--server</c>, as host:port.</summary>

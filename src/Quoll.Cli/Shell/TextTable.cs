@@ -15,6 +15,18 @@ internal static class TextTable
         : int.TryParse(Environment.GetEnvironmentVariable("COLUMNS"), out var columns) && columns > 0 ? columns
         : int.MaxValue;
 
+    /// <summary>Inserts a column with the users of the rows, unless none has one.</summary>
+    public static (string[] Heads, IEnumerable<string[]> Rows) WithUsers(
+        string head, string[] heads, IEnumerable<string[]> rows, IReadOnlyList<string?> users, int place)
+    {
+        if (users.All(user => user is null))
+            return (heads, rows);
+        var cells = users.Select(user => ShellConsole.Escape(user ?? "").ReplaceLineEndings(" "));
+        return (Insert(heads, head), rows.Zip(cells, Insert));
+
+        string[] Insert(string[] row, string cell) => [.. row[..place], cell, .. row[place..]];
+    }
+
     /// <param name="heads">The heads of the columns.</param>
     /// <param name="rows">Rows with a cell for each column.</param>
     /// <param name="room">The maximum length of a line.</param>

@@ -25,6 +25,9 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
     /// <summary>The first line counts only the named servers. Roles and latencies are those of <c>srvr</c>.</summary>
     public bool IsForScripts { get; init; }
 
+    /// <summary>Only for a terminal, because a further column would shift the fields that scripts count.</summary>
+    public bool ShowsUsers { get; init; }
+
     /// <summary>If the rows do not suffice, clients and paths are left out; in a narrow terminal, columns.</summary>
     public IEnumerable<ViewLine> Draw(int rows)
     {
@@ -107,9 +110,10 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
     private List<ViewLine> ClientLines(int room)
     {
         var shown = now.Busiest(before).Take(room).ToList();
-        var table = Table(
-            ClientHeads, shown.Select(each => Row(each.Client, each.Rate)),
-            " QUEUED", " CONNECTED", " LATENCY avg/max", "LAST", "SERVER");
+        var (heads, cells) = TextTable.WithUsers(
+            "USER", ClientHeads, shown.Select(each => Row(each.Client, each.Rate)),
+            ShowsUsers ? [.. shown.Select(each => each.Client.User)] : [], place: 1);
+        var table = Table(heads, cells, " QUEUED", " CONNECTED", " LATENCY avg/max", "LAST", "SERVER", "USER");
         var rows = shown.Zip(table.Skip(1), (each, line) => Of(each.Client.Server, line)).ToList();
         var isResult = rows.Exists(row => row.IsResult);
         ViewLine[] remark = shown.Count < now.Total ? [Addition($"{shown.Count} of {now.Total} clients")] : [];
@@ -134,7 +138,9 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
         var (known, all) = (now.Rates.Count, now.State.Servers.Count);
         var where = known < all ? $" on {known} of {all} servers" : "";
         var remark = $"{part} in the last {load.Seconds} s{where}{(load.Sampled ? ", estimated from samples" : "")}";
-        return ["", .. Table(LoadHeads, rows, "SERVER"), remark];
+        (var heads, rows) = TextTable.WithUsers(
+            "USER", LoadHeads, rows, ShowsUsers ? [.. shown.Select(row => row.User)] : [], place: 4);
+        return ["", .. Table(heads, rows, "SERVER", "USER"), remark];
     }
 
     private static string ClientOf(LoadRow row) => row.Session is "" ? $"{row.Client}:*" : row.Client;

@@ -61,6 +61,13 @@ internal static class Failures
     {
         if (error == ErrorCode.Unimplemented && opCode == OpCode.CreateTtl)
             return "the server does not support TTL znodes. Set extendedTypesEnabled=true on the servers";
+        var createsAtTop = root.Length == 0 && Names.Of(opCode) == "create" && path?.LastIndexOf('/') == 0;
+        if (error == ErrorCode.NoAuth && createsAtTop)
+        {
+            return "the ACL of / does not allow this operation. If this application has a subtree of its own, add it "
+                + "to the connection string, as in zk1:2281/app. Otherwise connect as a user who has the permission";
+        }
+
         if (error != ErrorCode.NoNode || path is null)
             return Meaning(error);
         var perhaps = root.Length == 0
@@ -80,7 +87,7 @@ internal static class Failures
         ErrorCode.NodeExists => "the znode exists already. To ignore that, use TryCreateAsync",
         ErrorCode.BadVersion => "the znode's version does not match. Read the znode again, then repeat the change",
         ErrorCode.NotEmpty => "the znode has children. Delete them first",
-        ErrorCode.NoAuth => "the ACL does not allow this operation. Add credentials that have the permission",
+        ErrorCode.NoAuth => "the ACL does not allow this operation. Connect as a user who has the permission",
         ErrorCode.AuthFailed => "the server rejected the credentials. Check the user and password",
         ErrorCode.InvalidAcl => "the ACL is invalid. Check its schemes and ids. "
             + "AclEntry.Creator is valid only if the client has authenticated. "

@@ -12,12 +12,15 @@ namespace Quoll.Client.Session;
 internal sealed class Connection
 #pragma warning restore CA1001
 {
+    private const string NoCertificate = "this client has presented no certificate, which the server may require";
+
     private const int FirstBuffer = 16 * 1024;
     private const int MaxBeforeYield = 1 << 20;
     private readonly SessionHost _host;
     private readonly ServerAddress _server;
     private readonly CancellationTokenSource _ended = new();
     private Stream? _stream;
+    private volatile string? _refusals;   // null once the server has replied
 
     public Connection(SessionHost host, int number, ServerAddress server)
     {
@@ -79,7 +82,18 @@ internal sealed class Connection
                 + e.Message,
                 e);
         }
+        catch (AuthenticationException e) when (e.InnerException is not null && LacksCertificate(settings))
+        {
+            // With TLS 1.2, a server refuses within the handshake. This client's own checks have no inner exception.
+            throw new IOException($"the TLS handshake failed: {e.GetBaseException().Message}; {NoCertificate}", e);
+        }
     }
+
+    private static bool LacksCertificate(SslClientAuthenticationOptions settings) => settings is
+    {
+        ClientCertificateContext: null, ClientCertificates: null or { Count: 0 },
+        LocalCertificateSelectionCallback: null,
+    };
 
     // A copy by properties would drop those that a newer .NET adds.
     [UnsafeAccessor(UnsafeAccessorKind.Method)]
@@ -98,6 +112,17 @@ internal sealed class Connection
     /// <summary>True if a broken connection can cause this exception. Any other exception is a bug, and is not caught.</summary>
     private static bool IsExpected(Exception e) =>
         e is IOException or SocketException or ObjectDisposedException or OperationCanceledException;
+
+    // A server that refuses a client closes the connection without a reason, so the message names the likely ones.
+    private static string LikelyRefusals(Stream stream) => stream switch
+    {
+        SslStream { LocalCertificate: null } => $"{NoCertificate}, or the server may lack a quorum",
+        SslStream => "it may lack a quorum, or have rejected this client's certificate",
+        _ => "it may lack a quorum, or its port may need TLS, which this client does not use",
+    };
+
+    private void OnClosed(string why) =>
+        _host.OnClosed(this, _refusals is { } likely ? $"{why.TrimEnd('.')}; {likely}" : why);
 
     private async Task EndAsync()
     {
@@ -123,6 +148,7 @@ internal sealed class Connection
             return;
         try
         {
+            _refusals = LikelyRefusals(stream);
             Volatile.Write(ref _stream, stream);
             if (_ended.IsCancellationRequested)
             {
@@ -135,7 +161,7 @@ internal sealed class Connection
         }
         catch (Exception e) when (IsExpected(e))
         {
-            _host.OnClosed(this, e.Message);
+            OnClosed(e.Message);
         }
     }
 
@@ -174,10 +200,11 @@ internal sealed class Connection
 
             if (count == 0)
             {
-                _host.OnClosed(this, "the server closed the connection");
+                OnClosed("the server closed the connection");
                 return;
             }
 
+            _refusals = null;
             held += count;
             var taken = _host.OnReceived(this, buffer.AsSpan(0, held));
             if (taken < 0)
@@ -222,7 +249,7 @@ internal sealed class Connection
         }
         catch (Exception e) when (IsExpected(e))
         {
-            _host.OnClosed(this, e.Message);
+            OnClosed(e.Message);
         }
     }
 

@@ -250,8 +250,7 @@ internal sealed class SessionMachine
         Connection++;
         Effects.Drop = true;
         Effects.Output.ResetWrittenCount();
-        var hint = wasGreeting ? "; it may lack a quorum, or expect different TLS settings" : "";
-        _lastFailure = $" (no connection; {_server}: {why}{hint})";
+        _lastFailure = $" (no connection; {_server}: {why})";
         if (!wasOpen)
         {
             Effects.Attempts.Add((Server, why));

@@ -18,10 +18,13 @@ internal sealed class Maintenance(
     Database database, AccessControl access, Dismissals dismissals, SessionExpiry expiry, ClientContext context)
 {
     private const string NeedsOwner = "only the superuser, or a user to whom the ACL of / grants all permissions by "
-        + "name, may end a session. Log in as such a user, with --auth";
+        + "name, may end a session. Log in as such a user, with ";
 
     private const string NeedsSuperuser = "only the superuser may end a session, because the servers have a session "
-        + "secret. Log in with --auth as the user of DigestAuthenticationProvider.superDigest, or as another superuser";
+        + "secret. Log in with ";
+
+    private const string ByPassword = "--auth as the user of DigestAuthenticationProvider.superDigest, or as another "
+        + "superuser";
 
     private const int MaxName = 100;
 
@@ -78,10 +81,11 @@ internal sealed class Maintenance(
 
     private string? WhyNotEnd(ProvedIdentity[] identities)
     {
+        var hasCertificate = identities.Any(each => each.Scheme == "x509");
         if (database.Options.SessionSecret is not null && !identities.Any(each => each.Scheme == AccessControl.Super))
-            return NeedsSuperuser;
+            return NeedsSuperuser + (hasCertificate ? "--client-configuration as the superuser" : ByPassword);
         if (!access.OwnsRoot(database.Tree, identities))
-            return NeedsOwner;
+            return NeedsOwner + (hasCertificate ? "--client-configuration" : "--auth");
         if (!context.Leads() || context.State.Mode != ServingMode.Serving)
             return "the server that received the request is not the leader, or is stepping down";
         return context.State.DiskHasFreeSpace ? null : "the leader's disk is full";

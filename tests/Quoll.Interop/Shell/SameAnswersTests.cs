@@ -22,7 +22,7 @@ public sealed partial class SameAnswersTests(RecipeServers servers)
         "create /protected x world:anyone:cdra", "set /protected y", "getAcl /protected", "setAcl /protected world:anyone:cdrwa",
         "set /protected y", "get /protected", "setAcl -s /protected world:anyone:r", "create /protected/x", "delete /protected",
         "create /mine x", "addauth digest user:password", "setAcl /mine auth::cdrwa", "getAcl /mine", "get /mine", "whoami",
-        "create /quota", "create /quota/x 123", "listquota /quota", "delquota /quota", "setquota -n 3 /nope",
+        "create /quota", "create /quota/x 123", "delquota /quota", "setquota -n 3 /nope",
         "delete /a", "delete -v 5 /a/b", "delete -v 3 /a/b", "delete /nope", "deleteall /a -b 2", "ls /", "deleteall /nope",
         "create /d", "deleteall /d", "create /unicode 'grüße 😀'", "get /unicode", "create /with.dots_and-dashes", "ls /",
         "ls /unicode watch", "get /unicode watch", "stat /unicode watch",
@@ -45,6 +45,33 @@ public sealed partial class SameAnswersTests(RecipeServers servers)
         }
 
         Assert.True(different.Count == 0, string.Join('\n', different));
+        await theirs.QuitAsync();
+    }
+
+    [Fact]
+    public async Task A_quota_that_is_set_through_a_root_limits_that_subtree_unlike_that_of_zkCli()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, "enforceQuota=true");
+        var top = new QuollShell(server.Address);
+        await top.ScriptAsync("create -p /theirs/queue", "create -p /ours/queue", "create /whole");
+        using var theirs = await ShellSession.OpenAsync($"{server.Address}/theirs");
+        var (ours, whole) = (new QuollShell($"{server.Address}/ours"), new QuollShell($"{server.Address}/whole"));
+
+        await theirs.RunAsync("create /zookeeper");
+        await theirs.RunAsync("create /zookeeper/quota");
+        await theirs.RunAsync("setquota -N 1 /queue");
+        await ours.DoAsync("setquota", "-N", "1", "/queue");
+        await whole.DoAsync("setquota", "-N", "1", "/");
+
+        await top.DoAsync("stat", "/theirs/zookeeper/quota/queue/zookeeper_limits");
+        await top.DoAsync("create", "/theirs/queue/a");
+        Assert.Equal(1, (await top.RunAsync("create", "/ours/queue/a")).Code);
+        Assert.Equal(1, (await top.RunAsync("create", "/whole/a")).Code);
+        Assert.Matches(
+            "/zookeeper/quota/ours/queue/.*Output quota for /queue .*countHardLimit=1.*Output stat for /queue count=1",
+            string.Join(' ', await ours.DoAsync("listquota", "/queue")));
+        await ours.DoAsync("delquota", "/queue");
+        await top.DoAsync("create", "/ours/queue/a");
         await theirs.QuitAsync();
     }
 
