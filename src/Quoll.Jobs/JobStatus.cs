@@ -66,7 +66,8 @@ public sealed class JobStatus
         if (Record?.Last is { Outcome: JobOutcome.Running } run && now > run.Deadline)
         {
             yield return ("overdue", $"The run for {run.Due:u} has not ended, although its timeout passed at "
-                + $"{run.Deadline:u} ({run.By}). No other run can start while it keeps the lock.");
+                + $"{run.Deadline:u} ({run.By})."
+                + (Copies > 0 ? " No other run can start while it keeps the lock." : ""));
         }
         else if (!IsPaused && now - Next > MaxOverdue)
         {

@@ -25,6 +25,9 @@ internal static class UndeleteCommand
             if (Subtree.IsOfServer(real))
                 throw new UsageException($"{real} is a system znode. To restore a quota, use setquota.");
             var source = invocation.Get(data) ?? await TrialData.FindAsync(invocation) ?? LocalSource(invocation);
+
+            // A wrong --data is reported at once, even if no server answers.
+            Sources.OpenWholeServer(source, invocation.Get(logs));
             ServerAccess.Adopt(invocation, source);
             var changed = await LatestPossibleDeleteAsync(invocation, real);
             var files = await Sources.OpenCurrentAsync(invocation, source, invocation.Get(logs));
@@ -83,18 +86,22 @@ internal static class UndeleteCommand
         var deletion = LastDelete.Find(source, path, until: null, invocation.Stop);
         if (deletion.Warning is { } warning)
             invocation.Console.Error(warning);
-        if (deletion.First is not null && (latestPossible is null || latestPossible > deletion.UnbrokenUntil))
-        {
-            invocation.Console.Error(
-                "Warning: a later deletion may be missing, because these files end or have a gap after zxid "
-                + $"{deletion.UnbrokenUntil}. The undo would then restore older data. "
-                + "Use the files of another member that is serving.");
-        }
-
+        if (deletion.First is not null && WhyDoubtful(deletion, latestPossible) is { } doubt)
+            invocation.Console.Error($"Warning: {doubt}");
         return deletion.First is { } first
             ? (new BackupPoint(null, new Zxid(first.Value - 1)), deletion.Earlier)
             : throw new ShellException(
                 $"The server's logs contain no delete of {path}. "
                 + "If the delete is older than the logs, use quoll restore with a backup.");
     }
+
+    private static string? WhyDoubtful(LastDelete deletion, Zxid? latestPossible) => latestPossible switch
+    {
+        null => "these files were not checked for being current, because you may not read the znode's parent.",
+        { } latest when latest > deletion.UnbrokenUntil =>
+            "a later deletion may be missing, because these files end or have a gap after zxid "
+            + $"{deletion.UnbrokenUntil}. The undo would then restore older data. "
+            + "Use the files of another member that is serving.",
+        _ => null,
+    };
 }

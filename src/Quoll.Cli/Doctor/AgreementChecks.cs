@@ -73,8 +73,8 @@ internal static class AgreementChecks
             yield return Finding.Warn(
                 $"The member lists differ. The leader has {MemberPlan.Of(current.Voters)} as voters, "
                 + $"but the list of {string.Join(", ", names)} has {names.Key}.",
-                "This is expected only during a change of members. Different lists can elect two leaders, so give all "
-                + "servers the same server.N entries, and restart them one at a time.");
+                "Different lists can elect two leaders. Finish the procedure that you have begun, in its order: see "
+                + "docs/operate/change-members.md, or after a lost quorum, docs/operate/recovery.md.");
         }
 
         foreach (var server in state.Servers)

@@ -73,6 +73,7 @@ internal static class ServerChecks
     {
         ({ Weight: Weight.Good } good, _) => [Finding.Ok(good.Text)],
         ({ Weight: Weight.Warning } weak, _) => [Finding.Warn(weak.Text, AdviceOnWarning(state))],
+        (var lost, false) when state.HasConflict => [Finding.Fault(lost.Text, "First resolve the conflict below.")],
         (var lost, false) =>
         [
             Finding.Fault(
@@ -88,6 +89,8 @@ internal static class ServerChecks
     {
         if (state.Servers.Any(server => server.Answer.Fault is not null || server.BrokenLinks.Count > 0))
             return "Run quoll status --can-stop before you stop a server.";
+        if (state.HasConflict)
+            return "First resolve the conflict below.";
         return state.DoAllVotersServe
             ? "Each voter in the leader's member list serves. To add voters, see docs/operate/change-members.md, or "
                 + "after a lost quorum, docs/operate/recovery.md."

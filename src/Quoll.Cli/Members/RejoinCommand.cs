@@ -67,7 +67,8 @@ internal static class RejoinCommand
         long[] others = [.. list.Members.Keys.Where(server => server != config.Quorum.ServerId).Order()];
         if (!others.Contains(from))
             throw new UsageException($"--from {from}: expected the id of one of the other servers "
-                + $"({string.Join(", ", others)}) in this server's member list.");
+                + $"({string.Join(", ", others)}) in this server's member list. A list that reconfig has stored "
+                + "overrides the configuration file.");
         var rejoining = new Rejoining(config.Storage);
         if (!rejoining.IsServerRunning)
             RefuseApache(config);

@@ -59,6 +59,9 @@ internal sealed class EnsembleState(
     public bool DoAllVotersServe =>
         LeadersMembers?.Voters.All(id => Answers.Any(server => server.Id == id && server.Serves)) == true;
 
+    /// <summary>True if a server refuses to follow, because the leader lacks its confirmed writes.</summary>
+    public bool HasConflict => Answers.Any(server => server.Conflict is not null);
+
     private IEnumerable<ServerAnswer> Answers => servers.Select(server => server.Answer);
 
     /// <summary>Why a server has not answered, in a sentence; null if it has.</summary>
@@ -94,6 +97,13 @@ internal sealed class EnsembleState(
     // A silent server without an id may be a member under another name, unless each member has answered.
     private string AdviceOnSilence(ServerAnswer server) => (LeadersMembers?.Members, server.Id) switch
     {
+        _ when HasConflict => "Do not start it yet: its history could outvote the one that you want to keep. First "
+            + "resolve the conflict of the other server.",
+
+        // Without a leader, no answer shows that survivors have gone on alone.
+        _ when HasQuorum == false => "If you are bringing servers back after a lost quorum, wait, and follow only "
+            + "docs/operate/recovery.md. Otherwise check the address and the network. If the server is not running, "
+            + "read its log, and start it.",
         ({ } listed, { } id) when !listed.ContainsKey(id) => NoMember,
         ({ } listed, null) when listed.Keys.All(HasAnswered) => $"Check the address. {NoMember}",
         (not null, null) => "Check the address and the network. "

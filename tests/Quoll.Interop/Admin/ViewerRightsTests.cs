@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Quoll.Client;
-using Quoll.Interop.Servers;
 using Quoll.Protocol;
 
 namespace Quoll.Interop.Admin;

@@ -69,6 +69,22 @@ public sealed class StaleFilesTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Undelete_does_not_blame_the_files_for_a_closed_parent_or_the_server_for_a_wrong_path()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        var shell = new QuollShell(server.Address);
+        await shell.ScriptAsync("create /closed '' world:anyone:cdwa", "create /closed/x", "delete /closed/x");
+
+        var printed = await shell.DoAsync("undelete", "/closed/x", "--data", server.ConfigFile, "--yes");
+        await server.StopAsync();
+        var (code, _) = await shell.RunAsync("undelete", "/closed/x", "--data", $"{server.ConfigFile}.typo");
+
+        Assert.Contains(printed, line => line.Contains("may not read the znode's parent", StringComparison.Ordinal));
+        Assert.DoesNotContain(printed, line => line.Contains(Warning, StringComparison.Ordinal));
+        Assert.Equal(2, code);
+    }
+
+    [Fact]
     public async Task A_directory_names_no_certificate_so_the_refusal_advises_the_configuration_file()
     {
         await _ensemble.StartAsync("app", "waitForOwnDisk=false");

@@ -40,6 +40,36 @@ public sealed class FormerMemberTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Doctor_does_not_advise_a_second_returning_server_while_the_first_has_a_conflict()
+    {
+        await _ensemble.StartAsync("app", "tickTime=500");
+        await Servers[0].StopAsync();
+        await _ensemble.LeaderAsync();
+        await AsAdminAsync("quoll create /missed");
+        await Servers[1].StopAsync();
+        await Servers[2].StopAsync();
+        await _ensemble.RunAsync($@"sed -i 's/^server\.[23]=/#lost &/' {Servers[0].ConfigFile}");
+        Servers[0].Begin();
+        await _ensemble.LeaderAsync();
+        await AsAdminAsync("quoll create /later");
+        await Servers[0].StopAsync();
+        await _ensemble.RunAsync($"sed -i 's/^#lost //' {Servers[0].ConfigFile}");
+
+        Servers[0].Begin();
+        Servers[1].Begin();
+
+        var advice = "";
+        await Deadline.UntilAsync(TimeSpan.FromMinutes(2), "the conflict", async () =>
+        {
+            var printed = await AsAdminAsync("quoll doctor || true");
+            advice = Regex.Match(printed, $"{Servers[2].Address} does not answer.*\n *(.*)").Groups[1].Value;
+            if (printed.Contains("No quorum", StringComparison.Ordinal))
+                Assert.Matches("^(If you are bringing servers back|Do not start it yet)", advice);
+            return advice.StartsWith("Do not start it yet", StringComparison.Ordinal);
+        }, () => advice);
+    }
+
+    [Fact]
     public async Task Doctor_warns_of_a_follower_whose_list_has_another_voter()
     {
         await _ensemble.StartAsync("app");
