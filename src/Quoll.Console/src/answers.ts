@@ -149,6 +149,7 @@ export interface LoadRow {
   path: string | null;
   requestsPerSecond: number;
   bytesPerSecond: number;
+  user: string | null;
 }
 
 export interface Made {
