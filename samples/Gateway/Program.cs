@@ -2,8 +2,11 @@ using Yarp.ReverseProxy.Configuration;
 
 // Passes each request to a running instance of the sample Orders.
 var builder = WebApplication.CreateBuilder(args);
-var servers = builder.Configuration.GetConnectionString("zookeeper") ?? "127.0.0.1:2181";
-builder.Services.AddZooKeeper(settings => settings.ConnectionString = servers);
+builder.Services.AddZooKeeper(builder.Configuration.GetSection("ZooKeeper"));
+
+// If the section names no servers, the sample uses ConnectionStrings:zookeeper, or a server on this machine.
+builder.Configuration["ZooKeeper:ConnectionString"] ??=
+    builder.Configuration.GetConnectionString("zookeeper") ?? "127.0.0.1:2181";
 
 var route = new RouteConfig { RouteId = "all", ClusterId = "orders", Match = new RouteMatch { Path = "{**path}" } };
 var cluster = new ClusterConfig

@@ -1,26 +1,29 @@
 using Quoll.Client;
 using Quoll.Extensions;
+using Quoll.Jobs;
 using Quoll.Recipes;
 
 namespace Orders;
 
-/// <summary>A web service with a lock, a leader, configuration, discovery and a health check.</summary>
+/// <summary>A web service with a lock, a leader, a job, configuration, discovery and a health check.</summary>
 internal static class OrdersService
 {
     public static WebApplication Build(params string[] args)
     {
         var builder = WebApplication.CreateBuilder(args);
-        var servers = builder.Configuration.GetConnectionString("zookeeper") ?? "127.0.0.1:2181";
-        builder.Services.AddZooKeeper(settings => settings.ConnectionString = servers);
+        builder.Services.AddZooKeeper(builder.Configuration.GetSection("ZooKeeper"));
         builder.Services.AddHealthChecks().AddZooKeeper();
+
+        // If the section names no servers, the sample uses ConnectionStrings:zookeeper, or a server on this machine.
+        builder.Configuration["ZooKeeper:ConnectionString"] ??=
+            builder.Configuration.GetConnectionString("zookeeper") ?? "127.0.0.1:2181";
 
         builder.Services.AddLeaderService<Reporter>("/leaders/reporter");
 
-        builder.Configuration.AddZooKeeper("/config/orders", options =>
-        {
-            options.Client.ConnectionString = servers;
-            options.Optional = true;
-        });
+        builder.Services.AddScheduledJob<Summary>("/jobs/summary", builder.Configuration["Schedule"] ?? "30 2 * * *");
+
+        builder.Configuration.AddZooKeeper(
+            "/config/orders", builder.Configuration.GetSection("ZooKeeper"), options => options.Optional = true);
 
         builder.Services.AddZooKeeperServiceInstance("orders");
 
@@ -41,14 +44,20 @@ internal static class OrdersService
     }
 }
 
-internal sealed class Reporter(ZooKeeperClient client) : ILeaderService
+internal sealed class Reporter(ZooKeeperClient client, IConfiguration configuration) : ILeaderService
 {
     public async Task ExecuteAsync(LockHandle leadership, CancellationToken cancellationToken)
     {
         await client.TryCreateAsync("/report", cancellationToken: cancellationToken);
-        using var timer = new PeriodicTimer(TimeSpan.FromMinutes(1));
+        using var timer = new PeriodicTimer(configuration.GetValue("ReportInterval", TimeSpan.FromMinutes(1)));
         do
             await leadership.Fenced.SetConfirmedAsync("/report", $"{DateTime.UtcNow:O}", -1, cancellationToken);
         while (await timer.WaitForNextTickAsync(cancellationToken));
     }
+}
+
+internal sealed class Summary : IScheduledJob
+{
+    public async Task ExecuteAsync(DateTimeOffset due, LockHandle leadership, CancellationToken cancellationToken) =>
+        await leadership.Fenced.PutAsync("/summary", $"{due:O}", cancellationToken: cancellationToken);
 }

@@ -10,7 +10,7 @@ internal static class SelfTest
     {
         await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions { Servers = 3, ListenOnLoopback = true });
         await using var app = OrdersService.Build(
-            $"--ConnectionStrings:zookeeper={zk.LoopbackConnectionString}", "--urls=http://127.0.0.1:0");
+            $"--ZooKeeper:ConnectionString={zk.LoopbackConnectionString}", "--urls=http://127.0.0.1:0");
         await app.StartAsync();
         using var http = new HttpClient { BaseAddress = new Uri(app.Urls.First()) };
 
@@ -21,6 +21,7 @@ internal static class SelfTest
         await CheckAsync("configuration", async () => await http.GetStringAsync("/currency") == "CHF");
         await CheckAsync("lock", async () => (await http.PostAsync("/orders/7/ship", null)).IsSuccessStatusCode);
         await CheckAsync("leader", async () => await client.ExistsAsync("/report") is { Version: > 0 });
+        await CheckAsync("job", async () => await client.ExistsAsync("/jobs/summary/record") is not null);
         await CheckAsync("registration", async () => await client.ExistsAsync("/services/orders") is { NumChildren: 1 });
         await CheckAsync("discovery", async () => (await http.GetAsync("/any")).IsSuccessStatusCode);
         await CheckAsync("health", async () => await http.GetStringAsync("/health") == "Healthy");

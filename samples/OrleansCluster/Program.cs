@@ -6,8 +6,11 @@ using OrleansCluster;
 
 // With --port 11111 --gateway 30000, this is a silo. Without, it is a client that calls some grains.
 var builder = Host.CreateApplicationBuilder(args);
-var servers = builder.Configuration.GetConnectionString("zookeeper") ?? "127.0.0.1:2181/orleans";
-builder.Services.AddZooKeeper(settings => settings.ConnectionString = servers);
+builder.Services.AddZooKeeper(builder.Configuration.GetSection("ZooKeeper"));
+
+// If the section names no servers, the sample uses ConnectionStrings:zookeeper, or a server on this machine.
+builder.Configuration["ZooKeeper:ConnectionString"] ??=
+    builder.Configuration.GetConnectionString("zookeeper") ?? "127.0.0.1:2181/orleans";
 
 if (builder.Configuration.GetValue<int?>("port") is { } port)
 {

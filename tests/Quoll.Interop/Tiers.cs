@@ -38,7 +38,7 @@ internal sealed class Tiers(IXunitTestAssembly assembly) : XunitTestFrameworkDis
         "Admin.ConsoleCertificateTests.*", "Admin.FeedLimitTests.*",
         "Backups.Seeded*", "Backups.TemporaryAclTests.*",
         "Docs.CompatibilityTests.The_commands_and_configurations_of_a_release*", "Docs.OwnNamesTests.*",
-        "Docs.Package*",
+        "Docs.Package*", "Docs.SecureSnippets.*",
         "Embedded.ContentionTests.*", "Embedded.GuestTests.*",
         "Ensembles.EnsembleTests.*", "Ensembles.LatePingTests.*", "Ensembles.LiveReplacementTests.*",
         "Ensembles.ObserverMasterTests.*", "Ensembles.SlowTests.*", "Ensembles.StaleNameTests.*",

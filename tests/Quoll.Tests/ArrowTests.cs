@@ -62,7 +62,7 @@ public class ArrowTests
         ["Benchmarks"] = ["Core", "Storage", "Client", "Recipes"],
         ["HoldALock"] = ["Client", "Recipes"],
         ["AnyLock"] = ["Client", "DistributedLock"],
-        ["Orders"] = ["ServiceDiscovery", "Testing"],
+        ["Orders"] = ["Jobs", "ServiceDiscovery", "Testing"],
         ["OwnEnsemble"] = ["Embedded"],
         ["EmbeddedHost"] = ["Embedded", "Jobs"],
         ["Gateway"] = ["ServiceDiscovery"],
@@ -89,7 +89,7 @@ public class ArrowTests
         ["Interop"] =
         [
             "Server", "Client", "Recipes", "Extensions", "DistributedLock", "Cli", "Differential", "AspireHost",
-            "Jobs", "Simulator", "TestKit",
+            "Jobs", "ServiceDiscovery", "Simulator", "TestKit",
         ],
         ["Differential"] = ["TestKit"],
         ["TestKit"] = ["Protocol"],

@@ -166,7 +166,7 @@ public sealed class NewUser : IDisposable
 
     private string WriteService(string directory, string frameworks, Func<string, string> reference) => WriteSample(
         "Orders", directory, $"<TargetFrameworks>{frameworks}</TargetFrameworks>",
-        reference("Quoll.ServiceDiscovery") + reference("Quoll.Testing"));
+        reference("Quoll.Jobs") + reference("Quoll.ServiceDiscovery") + reference("Quoll.Testing"));
 
     private string WriteOwnEnsemble(string directory, string reference) => WriteSample(
         "OwnEnsemble", directory,

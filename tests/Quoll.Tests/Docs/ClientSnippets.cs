@@ -156,13 +156,14 @@ public sealed class ClientSnippets : SnippetHost
     [Fact]
     public async Task Services_contain_a_client_a_health_check_and_a_leader_service()
     {
-        var services = new ServiceCollection().AddLogging();
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Configuration["ZooKeeper:ConnectionString"] = "zk1:2181,zk2:2181/app";
 
-        services.AddZooKeeper(settings => settings.ConnectionString = "zk1:2181,zk2:2181/app");
-        services.AddHealthChecks().AddZooKeeper();
-        services.AddLeaderService<Reporter>("/leaders/reporter");
+        builder.Services.AddZooKeeper(builder.Configuration.GetSection("ZooKeeper"));
+        builder.Services.AddHealthChecks().AddZooKeeper();
+        builder.Services.AddLeaderService<Reporter>("/leaders/reporter");
 
-        await using var provider = services.BuildServiceProvider();
+        await using var provider = builder.Services.BuildServiceProvider();
         Assert.Equal("zk1:2181,zk2:2181/app", provider.GetRequiredService<ZooKeeperClient>().Options.ConnectionString);
         Assert.Single(provider.GetServices<IHostedService>(), service => service.GetType().Namespace == "Quoll.Extensions");
         var health = await provider.GetRequiredService<HealthCheckService>().CheckHealthAsync(Token);

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Quoll.Client;
 using Quoll.Jobs;
 using Quoll.Recipes;
 using Quoll.Testing;
@@ -33,15 +34,34 @@ public sealed class JobSnippets
     }
 
     [Fact]
+    public async Task A_job_uses_the_servers_and_the_root_of_the_section()
+    {
+        await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions { ListenOnLoopback = true });
+        await using var client = zk.CreateClient();
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Configuration["ZooKeeper:ConnectionString"] = $"{zk.LoopbackConnectionString}/app";
+        builder.Services.AddSingleton<Mailer>();
+
+        builder.Services.AddZooKeeper(builder.Configuration.GetSection("ZooKeeper"));
+        builder.Services.AddScheduledJob<Report>("/jobs/report", "30 2 * * *");
+
+        using var host = builder.Build();
+        var record = await client.ExistsAndWatchAsync("/app/jobs/report/record");
+        await host.StartAsync();
+        Assert.Equal(WatchEventKind.Created, (await record.Watch.Changed.WaitAsync(TimeSpan.FromMinutes(1))).Kind);
+        await host.StopAsync();
+    }
+
+    [Fact]
     public async Task An_operator_controls_a_job_whose_options_come_from_settings()
     {
         await using var zk = await TestEnsemble.StartAsync();
         await using var client = zk.CreateClient();
         var builder = Host.CreateEmptyApplicationBuilder(new() { Args = ["--Report:TimeZone=Asia/Tokyo"] });
-        var services = builder.Services.AddSingleton(client).AddSingleton<Mailer>();
+        builder.Services.AddSingleton(client).AddSingleton<Mailer>();
         var options = builder.Configuration.GetSection("Report").Get<JobOptions>();
-        services.AddScheduledJob<Report>("/jobs/report", "30 2 * * *", options);
-        services.AddHealthChecks().AddScheduledJob("/jobs/report");
+        builder.Services.AddScheduledJob<Report>("/jobs/report", "30 2 * * *", options);
+        builder.Services.AddHealthChecks().AddScheduledJob("/jobs/report");
         using var host = builder.Build();
         var record = await client.ExistsAndWatchAsync("/jobs/report/record");
         await host.StartAsync();

@@ -29,8 +29,7 @@ public static class ReportsHost
 {
     public static IHost Build(HostApplicationBuilder builder)
     {
-        var servers = builder.Configuration.GetConnectionString("zookeeper") ?? "127.0.0.1:2181";
-        builder.Services.AddZooKeeper(settings => settings.ConnectionString = servers);
+        builder.Services.AddZooKeeper(builder.Configuration.GetSection("ZooKeeper"));
         builder.Services.AddLeaderService<Reporter>("/leaders/reporter");
         return builder.Build();
     }

@@ -37,7 +37,7 @@ public sealed class ReporterTests
     private static async Task<IHost> StartInstanceAsync(TestEnsemble zk, string name)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Configuration["ConnectionStrings:zookeeper"] = zk.LoopbackConnectionString;
+        builder.Configuration["ZooKeeper:ConnectionString"] = zk.LoopbackConnectionString;
         builder.Configuration["Name"] = name;
         var host = ReportsHost.Build(builder);
         await host.StartAsync();

@@ -9,6 +9,7 @@ public sealed class SnippetTests
     public void Every_piece_of_code_on_a_page_is_part_of_a_test_or_a_sample()
     {
         var code = Repository.CodeBelow("tests/Quoll.Tests/Docs").Concat(Repository.CodeBelow("samples"))
+            .Concat(Repository.CodeBelow("tests/Quoll.Interop/Docs"))
             .Select(file => Normal(file.Lines))
             .ToList();
         var snippets = Repository.Pages.SelectMany(SnippetsOf).ToList();

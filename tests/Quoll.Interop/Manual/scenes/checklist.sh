@@ -26,6 +26,8 @@ scene_checklist() {
   ask_console app /api/v1/znodes/app/config | shows aGVsbG8=
   ask_console billing /api/v1/znodes/app/config | shows 'do not have permission to read'
   fails curl --silent --fail --cacert prod/ca.pem https://zk1:8080/
+  store_a_password
+  share_services
 
   # On zk1, its own name resolves to all of its addresses.
   for _ in 1 2 3 4 5; do quoll sessions --server zk1:2281; done
@@ -54,6 +56,23 @@ scene_checklist() {
   restore_first_backup
   refuse_stolen_key
   sudo quoll doctor /etc/quoll/zoo.cfg
+}
+
+store_a_password() {
+  local password=/app/config/orders/Mail/Password
+  run Mail/Password
+  eventually as_client app quoll get $password
+  as_client app quoll get $password | shows secret
+  { fails as_client billing quoll get $password 2>&1; } | shows 'Insufficient permission'
+  as_client app quoll set $password changed
+  [[ $(quoll ls /) != *config* ]]
+}
+
+share_services() {
+  run 'create /services'
+  eventually as_client app quoll put /services/orders/first here
+  eventually as_client billing quoll get /services/orders/first
+  as_client billing quoll put /services/billing/first here
 }
 
 # Sets up the checklist's ensemble for another page's scene, with the znode /kept, and leaves the checklist's shell.

@@ -1,10 +1,8 @@
 # shellcheck shell=bash
 scene_jobs() {
-  machines 1
-  sed -i /^clientPortAddress/d /etc/quoll/zoo.cfg
-  systemctl start quoll
-  serves zk1:2181
-  export QUOLL_SERVER=zk1:2181
+  init_ensemble
+  cp -r prod/clients/app /etc/app
+  run 'export QUOLL_SERVER'
 
   # The run outlasts the 15 seconds that a stop allows by default.
   install /dev/stdin /usr/local/bin/make-report <<'END'
@@ -24,8 +22,12 @@ END
 
   run --pause
   local alert
-  alert=$(take '/jobs/report > /dev/null')
-  as_shown "$alert" bash "$alert"
+  alert=$(take '> /dev/null')
+  eventually as_crond "$alert"
   quoll cron /jobs/report --pause
-  { fails bash "$alert" 2>&1; } | shows 'The job is paused'
+  eventually fails as_crond "$alert"
+  { fails as_crond "$alert" 2>&1; } | shows 'The job is paused'
 }
+
+# Usage: as_crond BLOCK. A line of a crontab runs without the variables of the operator's shell.
+as_crond() { sudo -u reports bash -c "$(< "$1")"; }
