@@ -28,7 +28,7 @@ internal sealed class Tiers(IXunitTestAssembly assembly) : XunitTestFrameworkDis
         "Manual.ReadmeSceneTests.*", "Manual.ChecklistSceneTests.*", "Manual.OutputTests.*",
         "Manual.ManualTests.The_commands_and_options*",
         "Packages.DebianPackageTests.The_commands_of_the_page*",
-        "Samples.MasterElectionTests.The_demonstration*",
+        "Samples.MasterElectionTests.The_demonstration*", "Samples.OrdersTests.*",
     ];
 
     /// <summary>Tests that take long. So are all that run alone, or repeat a test on Apache's server.</summary>
