@@ -57,9 +57,14 @@ internal sealed class Overview(AdminSubject subject, MemberRoutes routes)
             ? await new EnsembleSurvey(ensemble, member => routes.To(member, identities), Task.FromResult)
                 .CompleteAsync([own], stop)
             : new EnsembleState([own]);
+
+        // The questions take time, in which the leader goes on. With its earlier zxid, a follower would seem behind.
+        var latest = await subject.Loop.AskAsync(peer => peer.LastProcessed);
+        var servers = state.Servers.Select(ToAnswer)
+            .Select(each => each.Self && each.Role != ServerRole.Leader ? each with { Zxid = $"{latest}" } : each);
         return new OverviewAnswer(
             PeerLoop.WallClock, own.Answer.Name, state.Headline, [.. state.Findings.Select(ToAnswer)],
-            [.. state.Servers.Select(ToAnswer).OrderBy(server => server.Id)])
+            [.. servers.OrderBy(server => server.Id)])
         {
             Certificate = Array.Find(identities, identity => identity.Scheme == "x509")?.Name,
             HasQuorum = state.HasQuorum,

@@ -61,10 +61,10 @@ export function clock(at: number, now = Date.now()) {
 /** The address without its port, which says nothing about a client. */
 export const host = (address: string) => address.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
 
-/** Names of servers without their ports, if the hosts tell them apart. */
+/** Names of servers without their domains and ports, if the rest tells them apart. */
 export function shortNames(names: string[]): (name: string) => string {
-  const differ = new Set(names.map(host)).size === names.length;
-  return differ ? host : name => name;
+  const firstLabel = (name: string) => host(name).replace(/^([a-z][^.:]*)\..*/i, '$1');
+  return [firstLabel, host].find(cut => new Set(names.map(cut)).size === names.length) ?? (name => name);
 }
 
 /** An unknown number is a dash, never a zero. */

@@ -30,8 +30,12 @@ test('a time of another day has its date', () => {
   expect(clock(now - 86_400_000, now)).toBe('2026-12-19 22:30:05');
 });
 
-test('ports are left out where hosts tell the servers apart', () => {
+test('domains and ports are left out where the rest tells the servers apart', () => {
   expect(['zk1:2181', 'zk2:2181'].map(shortNames(['zk1:2181', 'zk2:2181']))).toEqual(['zk1', 'zk2']);
   expect(shortNames(['127.0.0.1:2181', '127.0.0.1:2182'])('127.0.0.1:2182')).toBe('127.0.0.1:2182');
+  const shortened = (...names: string[]) => names.map(shortNames(names));
+  expect(shortened('zk-0.zk.shop.svc:2281', 'zk-1.zk.shop.svc:2281')).toEqual(['zk-0', 'zk-1']);
+  expect(shortened('zk.east:2281', 'zk.west:2281')).toEqual(['zk.east', 'zk.west']);
+  expect(shortened('10.0.0.1:2281', '192.168.0.1:2281')).toEqual(['10.0.0.1', '192.168.0.1']);
   expect([host('[::1]:4711'), host('10.0.4.31:47000')]).toEqual(['::1', '10.0.4.31']);
 });
