@@ -54,7 +54,7 @@ internal static class QuollCommand
             BackupCommand.Create(shell), RestoreCommand.Create(shell), UndeleteCommand.Create(shell),
             new PastCommands().History(shell), .. DoctorCommands.All(shell),
         ];
-        foreach (var command in ShellCommands.All(shell).Concat(forOperators))
+        foreach (var command in CommandList.All(shell).Concat(forOperators))
         {
             settings.AddTo(command);
             root.Subcommands.Add(command);

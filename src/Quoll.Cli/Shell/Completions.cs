@@ -2,11 +2,6 @@ using System.CommandLine;
 
 namespace Quoll.Cli.Shell;
 
-/// <summary>A whole word, without quotes, that may replace the beginning that the user has typed.</summary>
-/// <param name="Text">The word.</param>
-/// <param name="IsPath">A path may continue, so no space follows it.</param>
-internal sealed record CompletedWord(string Text, bool IsPath);
-
 /// <summary>Completes the last word of a command line, for the prompt and for other shells.</summary>
 internal static class Completions
 {

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Quoll.Client;
+using Quoll.Client.Requests;
 using Quoll.Tools.Subtrees;
 
 namespace Quoll.Cli.Shell;
@@ -11,6 +12,9 @@ internal static class Copying
     public const string Children = "children";
 
     private const int MaxUnaskedSteps = 1000;
+
+    public static ValueTask CreateParentsAsync(ZooKeeperClient client, string path, CancellationToken stop) =>
+        MissingParents.CreateAsync(client, path[..path.LastIndexOf('/')], stop);
 
     public static Option<string?> CountersOption() => ShellCommands.Value<string?>(
         "--counters",
@@ -63,7 +67,7 @@ internal static class Copying
         if (confirm?.Invoke(plan) != false)
         {
             if (parents.Count > 0)
-                await WriteCommands.CreateParentsAsync(client, root!, invocation.Stop);
+                await CreateParentsAsync(client, root!, invocation.Stop);
             count = await plan.ApplyAsync(console.Note, done => console.Progress(done, "znodes written"));
         }
 

@@ -2,6 +2,11 @@ using System.Text;
 
 namespace Quoll.Cli.Shell;
 
+/// <summary>A whole word, without quotes, that may replace the beginning that the user has typed.</summary>
+/// <param name="Text">The word.</param>
+/// <param name="IsPath">A path may continue, so no space follows it.</param>
+internal sealed record CompletedWord(string Text, bool IsPath);
+
 /// <summary>Edits a line at a terminal, with arrows, history, Tab and the keys of readline.</summary>
 /// <param name="history">The earlier lines.</param>
 /// <param name="complete">Returns the completions of the last of these words.</param>

@@ -51,7 +51,7 @@ internal sealed class Prompt : IAsyncDisposable
         (_shell, _signals, _stop) = (shell, signals, signals.Stop);
         _lines.Subcommands.Clear();
         shell.Settings.AddTo(_lines);
-        foreach (var command in ShellCommands.All(shell).Concat(WatchCommands.OfPrompt(shell)).Concat(Own()))
+        foreach (var command in CommandList.All(shell).Concat(WatchCommands.OfPrompt(shell)).Concat(Own()))
             _lines.Subcommands.Add(command);
         ExampleHelp.AddTo(_lines);
     }

@@ -59,7 +59,7 @@ internal static class QuotaCommands
                 quota[key] = invocation.Get(option);
             if (existing is null)
             {
-                await WriteCommands.CreateParentsAsync(client, Limits(at), invocation.Stop);
+                await Copying.CreateParentsAsync(client, Limits(at), invocation.Stop);
                 await client.CreateAsync(Limits(at), Write(quota), cancellationToken: invocation.Stop);
                 var nothing = new QuotaText { ["count"] = 0, ["bytes"] = 0 }.ToBytes();
                 await client.TryCreateAsync(Stats(at), nothing, default, invocation.Stop);

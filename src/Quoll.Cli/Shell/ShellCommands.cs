@@ -1,21 +1,10 @@
 using System.CommandLine;
-using Quoll.Cli.Bench;
 
 namespace Quoll.Cli.Shell;
 
-/// <summary>The commands that work both at the prompt and as single commands.</summary>
+/// <summary>The arguments and options that many commands share.</summary>
 internal static class ShellCommands
 {
-    public static IEnumerable<Command> All(ShellContext shell) =>
-    [
-        .. ReadCommands.All(shell), .. WriteCommands.All(shell), .. DeleteCommands.All(shell), .. AccessCommands.All(shell),
-        .. QuotaCommands.All(shell), .. WatchCommands.All(shell), .. TreeCommands.All(shell), .. CopyCommands.All(shell),
-        .. ArchiveCommands.All(shell), .. RunCommands.All(shell), .. StatusCommands.All(shell), .. EnsembleCommands.All(shell),
-        EditCommand.Create(shell), MoveAclCommand.Create(shell), BenchCommand.Create(shell),
-        UsageCommand.Create(shell), LocksCommand.Create(shell), ChangesCommand.Create(shell),
-        new CronCommand(shell).Create(),
-    ];
-
     /// <summary>The path of a znode, with completion.</summary>
     public static Argument<string> Path(ShellContext shell, string name = "path")
     {

@@ -17,19 +17,6 @@ internal enum OutputFormat
     Json,
 }
 
-/// <summary>The format in which the shell writes and reads the bytes of a znode.</summary>
-internal enum ByteFormat
-{
-    /// <summary>As UTF-8.</summary>
-    Text,
-
-    /// <summary>Two digits for each byte.</summary>
-    Hex,
-
-    /// <summary>As RFC 4648 has it.</summary>
-    Base64,
-}
-
 /// <summary>
 /// The options of all commands that connect to servers. At the prompt, a line inherits the options of the prompt, unless it has its own.
 /// </summary>
@@ -214,6 +201,3 @@ internal sealed class ShellSettings
             : throw new UsageException("--auth: expected scheme:secret.");
     }
 }
-
-/// <summary>The command line is invalid.</summary>
-internal sealed class UsageException(string message) : FormatException(message);

@@ -3,7 +3,6 @@ using System.CommandLine.Parsing;
 using System.Text;
 using System.Text.Json.Nodes;
 using Quoll.Client;
-using Quoll.Client.Requests;
 using Quoll.Protocol;
 using Quoll.Protocol.Platform;
 using Quoll.Server.Config;
@@ -177,9 +176,6 @@ internal static class WriteCommands
     private static bool FollowsDoubleDash(ParseResult parsed, Argument<string?> data) =>
         parsed.GetResult(data) is { Tokens: [var word] }
         && parsed.Tokens.SkipWhile(each => each.Type != TokenType.DoubleDash).Any(each => ReferenceEquals(each, word));
-
-    public static ValueTask CreateParentsAsync(ZooKeeperClient client, string path, CancellationToken stop) =>
-        MissingParents.CreateAsync(client, path[..path.LastIndexOf('/')], stop);
 
     private static CreateMode ModeOf(bool ephemeral, bool sequential, bool container, bool ttl) =>
         (ephemeral, sequential, container, ttl) switch

@@ -3,6 +3,19 @@ using System.Text.Unicode;
 
 namespace Quoll.Cli.Shell;
 
+/// <summary>The format in which the shell writes and reads the bytes of a znode.</summary>
+internal enum ByteFormat
+{
+    /// <summary>As UTF-8.</summary>
+    Text,
+
+    /// <summary>Two digits for each byte.</summary>
+    Hex,
+
+    /// <summary>As RFC 4648 has it.</summary>
+    Base64,
+}
+
 /// <summary>Converts the data of znodes to text, and back.</summary>
 internal static class ZnodeBytes
 {

@@ -20,7 +20,7 @@ internal sealed record InProcessShell(string Address)
         var (settings, root) = (new ShellSettings(), new RootCommand());
         var console = new ShellConsole(output, errors, input, isTerminal: AfterPlan is not null);
         await using var shell = new ShellContext(settings, console);
-        Command[] all = [.. ShellCommands.All(shell), RestoreCommand.Create(shell), UndeleteCommand.Create(shell)];
+        Command[] all = [.. CommandList.All(shell), RestoreCommand.Create(shell), UndeleteCommand.Create(shell)];
         foreach (var command in all)
         {
             settings.AddTo(command);
