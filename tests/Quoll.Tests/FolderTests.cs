@@ -52,6 +52,7 @@ public class FolderTests
     [InlineData("Server", ". Config Files Ports Tls Kerberos Audit Loop Epoll Status Clients Peers Host")]
     [InlineData("Tools", "Transactions Subtrees Locks Backups StatusClient Findings Survey")]
     [InlineData("Admin", "Shapes Http Metrics Commands Api .")]
+    [InlineData("Cli/Shell", "Values Terminal Context Copies Znodes Access DataFiles Jobs Monitoring Prompt")]
     public void A_folder_uses_only_those_before_it(string project, string folders)
     {
         var order = folders.Split(' ').ToList();
@@ -72,24 +73,27 @@ public class FolderTests
 
     private static List<(string From, string To, string Text)> UsesIn(string project) => Uses.GetOrAdd(project, Find);
 
+    /// <param name="project">A project, or a folder of one. Uses of types outside it do not count.</param>
     private static List<(string From, string To, string Text)> Find(string project)
     {
-        var compilation = Compile(project);
+        var (compilation, root) = (Compile(project.Split('/')[0]), $"src/Quoll.{project}/");
         return
         [
-            .. from tree in compilation.SyntaxTrees
+            .. from tree in compilation.SyntaxTrees.Where(IsInside)
                let model = compilation.GetSemanticModel(tree)
                from name in tree.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>()
                let declared = TypeOf(model, name)?.DeclaringSyntaxReferences.FirstOrDefault()?.GetSyntax()
-               where declared is not null && !IsHeldBy(tree, declared)
+               where declared is not null && IsInside(declared.SyntaxTree) && !IsHeldBy(tree, declared)
                let line = name.GetLocation().GetLineSpan().StartLinePosition.Line + 1
                select (PlaceOf(name), PlaceOf(declared), $"{tree.FilePath}({line}): {name} of {TypeAround(declared)}"),
         ];
-    }
 
-    private static string PlaceOf(SyntaxNode node) => node.SyntaxTree.FilePath.Split('/') is [_, _, var folder, _, ..]
-        ? folder
-        : LaterPlaces.GetValueOrDefault(TypeAround(node), Top);
+        bool IsInside(SyntaxTree file) => file.FilePath.StartsWith(root, StringComparison.Ordinal);
+
+        string PlaceOf(SyntaxNode node) => node.SyntaxTree.FilePath[root.Length..].Split('/') is [var folder, _, ..]
+            ? folder
+            : LaterPlaces.GetValueOrDefault(TypeAround(node), Top);
+    }
 
     private static string TypeAround(SyntaxNode node) =>
         node.AncestorsAndSelf().OfType<BaseTypeDeclarationSyntax>().LastOrDefault()?.Identifier.Text ?? "";
@@ -101,8 +105,8 @@ public class FolderTests
     // Generated code is missing, so other errors than unknown names are expected.
     private static CSharpCompilation Compile(string project)
     {
-        var name = $"Quoll.{project}";
-        var trees = Repository.CodeBelow($"src/{name}").Select(file => (SyntaxTree)file.Tree.Value)
+        var name = project == "Cli" ? "quoll" : $"Quoll.{project}";
+        var trees = Repository.CodeBelow($"src/Quoll.{project}").Select(file => (SyntaxTree)file.Tree.Value)
             .Append(CSharpSyntaxTree.ParseText(ImplicitUsings, Repository.ParseOptions));
         var references = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
             .Where(path => Path.GetFileNameWithoutExtension(path) != name)
