@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
-using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 using Quoll.Admin.Http;
 using Quoll.Core.Access;
 using Quoll.Protocol;
@@ -74,9 +75,9 @@ internal sealed class MemberRoutes(AdminSubject subject)
     {
         if (_refusals.TryGetValue(server, out var refusal) && Environment.TickCount64 < refusal.Until)
             return refusal.Answer;
-        var hasShownCertificate = false;
-        var answer = await FourLetterWord.AskAsync(server, text, Options, stop);
-        var wasCutOff = hasShownCertificate && answer.Why != FourLetterWord.TimedOut;
+        var isSecured = false;
+        var answer = await FourLetterWord.AskAsync(OpenAsync, text, stop);
+        var wasCutOff = isSecured && answer.Why != FourLetterWord.TimedOut;
         if (answer.Text is not (null or ""))
         {
             _refusals.TryRemove(server, out _);
@@ -85,19 +86,41 @@ internal sealed class MemberRoutes(AdminSubject subject)
         {
             var why = answer.HandshakeFailed
                 ? $"the TLS handshake failed: {answer.Why}"
-                : "it has refused this server's certificate";
+                : "it has closed the connection, and may have refused this server's certificate";
             _refusals[server] = (Environment.TickCount64 + Pause, answer = new(null, why));
         }
 
         return answer;
 
-        SslClientAuthenticationOptions Options()
+        async Task<Stream> OpenAsync(CancellationToken late)
         {
-            var options = stores.ToServer();
-            var verify = options.RemoteCertificateValidationCallback!;
-            options.RemoteCertificateValidationCallback =
-                (stream, certificate, chain, errors) => hasShownCertificate = verify(stream, certificate, chain, errors);
-            return options;
+            var stream = await ConnectAsync(server, stores, late);
+            isSecured = true;
+            return stream;
+        }
+    }
+
+    // The CA is asked after the handshake, because its answer needs the thread on which the handshake runs.
+    private static async Task<Stream> ConnectAsync(string server, ConnectionSecurity stores, CancellationToken stop)
+    {
+        List<X509Certificate2> kept = [];
+        var stream = await FourLetterWord.OpenAsync(new OrderedDialer(), server, () => stores.ToServer(Keep), stop);
+        try
+        {
+            var fault = stores.Revocations is { } ca ? await ca.WhyRefusedAsync(kept).WaitAsync(stop) : null;
+            return fault is null ? stream : throw new AuthenticationException(fault);
+        }
+        catch
+        {
+            await stream.DisposeAsync();
+            throw;
+        }
+
+        string? Keep(List<X509Certificate2> path)
+        {
+            if (stores.Options.ChecksRevocation)
+                kept = path.ConvertAll(one => new X509Certificate2(one));
+            return null;
         }
     }
 

@@ -70,7 +70,14 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
     /// <summary>
     /// The options of a client that connects to a server. If they check revocation, they block the thread of the handshake meanwhile.
     /// </summary>
-    public SslClientAuthenticationOptions ToServer()
+    public SslClientAuthenticationOptions ToServer() =>
+        ToServer(path => Revocations?.WhyRefusedAsync(path).GetAwaiter().GetResult());
+
+    /// <summary>The same for a server, which must not block the threads that its sockets share.</summary>
+    /// <param name="checkPath">
+    /// Receives the trusted certificate and its CAs during the handshake, and returns why they are refused, or null.
+    /// </param>
+    public SslClientAuthenticationOptions ToServer(Func<List<X509Certificate2>, string?> checkPath)
     {
         var material = stores.Current;
         return new SslClientAuthenticationOptions
@@ -87,7 +94,7 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
                     fault =
                         $"its certificate names {CertificateFacts.NamesOf((X509Certificate2)certificate!)}, not the "
                         + "host that was requested (ssl.hostnameVerification)";
-                fault ??= Revocations?.WhyRefusedAsync(path).GetAwaiter().GetResult();
+                fault ??= checkPath(path);
                 return fault is null ? true : throw new AuthenticationException(fault);
             },
         };

@@ -57,7 +57,7 @@ internal sealed record AskedServer(
     /// <summary>The reason for a missing answer; empty if there is one.</summary>
     public string Why { get; init; } = "";
 
-    /// <inheritdoc cref="FourLetterWord.AskAsync"/>
+    /// <summary>Sends <c>srvr</c>, and waits up to two seconds for the answer.</summary>
     public static async Task<AskedServer> AskAsync(
         string server, Func<SslClientAuthenticationOptions>? tls, CancellationToken stop, OrderedDialer? dialer = null) =>
         Of(server, await FourLetterWord.AskAsync(server, "srvr", tls, stop, dialer));

@@ -31,15 +31,20 @@ internal static class FourLetterWord
     /// <param name="tls">The options for TLS; null to connect without it.</param>
     /// <param name="stop">Cancels the request.</param>
     /// <param name="dialer">The dialer of a survey; null for a single request.</param>
-    public static async Task<WordAnswer> AskAsync(
+    public static Task<WordAnswer> AskAsync(
         string server, string word, Func<SslClientAuthenticationOptions>? tls, CancellationToken stop,
-        OrderedDialer? dialer = null)
+        OrderedDialer? dialer = null) =>
+        AskAsync(late => OpenAsync(dialer ?? new OrderedDialer(), server, tls, late), word, stop);
+
+    /// <summary>The same, for a caller that opens the connection itself.</summary>
+    public static async Task<WordAnswer> AskAsync(
+        Func<CancellationToken, Task<Stream>> open, string word, CancellationToken stop)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
         end.CancelAfter(Timeout);
         try
         {
-            await using var stream = await OpenAsync(dialer ?? new OrderedDialer(), server, tls, end.Token);
+            await using var stream = await open(end.Token);
             await stream.WriteAsync(Encoding.ASCII.GetBytes(word), end.Token);
             var (answer, buffer) = (new MemoryStream(), new byte[4096]);
             while (answer.Length < Max && await stream.ReadAsync(buffer, end.Token) is > 0 and var count)

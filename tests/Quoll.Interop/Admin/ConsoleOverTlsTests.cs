@@ -154,6 +154,29 @@ public sealed class ConsoleOverTlsTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task The_CAs_list_is_fetched_without_stalling_the_server_and_a_revoked_member_gets_no_question()
+    {
+        using var authority = await OpenSslAuthority.StartAsync();
+        var keys = new List<string>();
+        foreach (var host in TlsSite.Hosts)
+            keys.Add(await authority.IssueAsync(host, $"{authority.List}\nsubjectAltName=IP:{host}"));
+        await authority.RevokeAsync(TlsSite.Hosts[2]);
+        _site.Trust = _site.FileWith($"{File.ReadAllText(authority.Trust)}\n{File.ReadAllText(_site.Authority.Trust)}");
+        await _site.StartAsync(id =>
+        [
+            $"ssl.keyStore.location={keys[id - 1]}", $"ssl.trustStore.location={authority.Trust}", "ssl.crl=true",
+            "ssl.trustStore.type=PEM", "ssl.clientAuth=none", "admin.needClientAuth", "admin.forceHttps=true",
+        ]);
+
+        var overview = await _site.UntilAsync(
+            "overview", answer => answer.List("servers")[2].Text("why").Contains("revoked", StringComparison.Ordinal));
+
+        Assert.DoesNotContain("timed out", _site.Servers[0].Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("down", overview.States(), StringComparison.Ordinal);
+        await _site.UntilAsync("overview", answer => Regex.IsMatch(answer.States(), "^numbers, numbers"));
+    }
+
+    [Fact]
     public async Task Members_with_a_plaintext_port_are_asked_there()
     {
         await _site.StartAsync(id =>

@@ -64,7 +64,7 @@ public sealed class ViewerRightsTests : IAsyncDisposable
 
     [Theory]
     [InlineData("app"), InlineData("admin")]
-    public async Task A_user_whom_only_the_asked_server_has_revoked_gets_nothing_from_it(string user)
+    public async Task A_user_whom_only_the_asked_server_has_revoked_gets_no_sessions_load_or_settings(string user)
     {
         var revoked = _site.FileWith($"2200-01-01T00:00:00Z CN={user}\n");
         await _site.StartAsync(id => id == 2 ? [$"revokedCertificatesFile={revoked}"] : []);
