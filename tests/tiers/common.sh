@@ -18,6 +18,12 @@ keep_logs_in() {
 # With these, tests would rewrite the files that they are to compare.
 unset QUOLL_ACCEPT_EXCHANGES QUOLL_ACCEPT_DOCS QUOLL_ACCEPT_CONSOLE_TYPES
 
+# The scripts read the English output of tools, and other users must be able to read what is built. The interop tests
+# also run without these scripts, so they set the same values (tests/Quoll.Interop/Servers/MachineSettings.cs).
+export LC_ALL=C.UTF-8 TZ=UTC
+unset LANGUAGE DOTNET_CLI_UI_LANGUAGE
+umask 022
+
 # Compilers and tests live only for a minute or two: these settings save them a tenth of their time.
 export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0
 

@@ -115,7 +115,11 @@ internal sealed partial class ShellSession : IDisposable
     {
         // One pipe for output and errors, so that their order is kept.
         var command = new ProcessStartInfo("/bin/sh", ["-c", "exec \"$0\" \"$@\" 2>&1", .. arguments]);
-        command.Environment["CLIENT_JVMFLAGS"] = "-Xmx128m " + string.Join(' ', Java.Flags);
+
+        // Where localhost is also ::1, zkCli picks an address at random. The servers listen only on 127.0.0.1, and a
+        // single command fails after one refused connection.
+        command.Environment["CLIENT_JVMFLAGS"] =
+            "-Xmx128m -Djava.net.preferIPv4Stack=true " + string.Join(' ', Java.Flags);
 
         // A time zone whose abbreviation changes in summer.
         command.Environment["TZ"] = "Europe/Berlin";

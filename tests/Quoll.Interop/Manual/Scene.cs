@@ -11,9 +11,11 @@ internal static class Scene
 {
     private const string Play = ". /mnt/quoll/tests/Quoll.Interop/Manual/stage.sh";
 
+    // The copy does not depend on the user who has cloned the repository, or on that user's umask.
     private const string CopyCheckout = """
         mkdir "$1"
-        tar -c -C "$0" --exclude=./artifacts --exclude=.git --exclude=node_modules . | tar -x -C "$1"
+        tar -c -C "$0" --mode=a+rX,go-w --exclude=./artifacts --exclude=.git --exclude=node_modules . |
+          tar -x --no-same-owner -C "$1"
         """;
 
     /// <summary>The names of the scenes that the pages need.</summary>
