@@ -9,7 +9,7 @@ Usage:
   ./release.sh [TAG]       builds and tries all files of a release, in artifacts/release/VERSION; publishes nothing
   ./release.sh --version   prints the version of this commit; its tag is vVERSION
 
-It first runs "./test.sh full", unless that has passed on this commit in this checkout.
+It first audits the dependencies, and runs "./test.sh full" unless that has passed on this commit in this checkout.
 A release needs Debian 12 on x64, root rights, the .NET SDK, and micromamba. It installs missing Debian packages.
 
 It builds in a temporary clone of the checkout's file:// URL, and links the program for amd64 and arm64 against glibc
@@ -68,6 +68,8 @@ export DOTNET_NOLOGO=1
 version=$(dotnet msbuild src/Version.props -target:SetPackageVersion -getProperty:PackageVersion)
 [ "${1-}" != --version ] || { echo "$version"; exit 0; }
 
+. packaging/release/names.sh
+[ -z "${IMAGE_REPOSITORY:-}" ] || rule=$(check_repository IMAGE_REPOSITORY) || refuse "$rule"
 [ -e .git ] || refuse "a release needs a git clone, because the version counts the commits"
 changes=$(git status --porcelain --untracked-files=normal)
 [ -z "$changes" ] || refuse "commit or remove these changes first:"$'\n'"$changes"
@@ -85,18 +87,10 @@ command -v micromamba > /dev/null || refuse "install micromamba, which fetches g
 . tests/tiers/common.sh
 . tests/tiers/packages.sh
 
-# CI runs only a selection of the tests. A pass of this commit in this checkout is not repeated.
-if ! grep --quiet --no-messages --line-regexp "$(git rev-parse HEAD)" "$full_pass"; then
-  CI=true ./test.sh full || refuse "a release needs a pass of ./test.sh full"
-fi
-
 install "${compilers[@]}" clang lld libgcc-12-dev-arm64-cross binutils jq python3 qemu-user
 install adduser apache2-utils curl docker-registry iproute2 openssl procps skopeo systemd systemd-container unzip
 install_from_conda helm kubernetes-helm
 [ ! -s "$logs/left-out" ] || refuse "cannot continue without $(cat "$logs/left-out")"
-
-# ./test.sh runs the analyzers.
-export RunAnalyzers=false MSBUILDDISABLENODEREUSE=1
 
 # Only committed files reach the clone. The packages name its origin, if that is on the web.
 git -c advice.detachedHead=false clone --quiet "file://$PWD" "$logs/quoll"
@@ -104,7 +98,16 @@ if origin=$(git config remote.origin.url); then
   git -C "$logs/quoll" remote set-url origin "$origin"
 fi
 
+# An advisory stops the release, so the audit comes before the long steps.
 "$logs/quoll/packaging/release/audit.sh"
+
+# CI runs only a selection of the tests. A pass of this commit in this checkout is not repeated.
+if ! grep --quiet --no-messages --line-regexp "$(git rev-parse HEAD)" "$full_pass"; then
+  CI=true ./test.sh full || refuse "a release needs a pass of ./test.sh full"
+fi
+
+# ./test.sh runs the analyzers.
+export RunAnalyzers=false MSBUILDDISABLENODEREUSE=1
 
 rm -rf "$release.untried"
 "$logs/quoll/packaging/release/build.sh" "$release.untried" "$version"

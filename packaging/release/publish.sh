@@ -4,6 +4,8 @@
 # variables that name the destinations. If a push fails, run it again: it skips what is there already.
 set -euo pipefail
 shopt -s inherit_errexit
+# shellcheck source=packaging/release/names.sh
+. "$(dirname "$0")/names.sh"
 
 fail() {
   echo "publish.sh: $*" >&2
@@ -19,7 +21,7 @@ refuse_placeholder() {
 }
 
 check_settings() {
-  local name
+  local name rule
   for name in IMAGE_REPOSITORY CHART_REPOSITORY REGISTRY_USER REGISTRY_PASSWORD NUGET_SOURCE NUGET_API_KEY; do
     [ -n "${!name:-}" ] || fail "$name is not set; see 'Before the first release' in RELEASING.md."
   done
@@ -27,8 +29,7 @@ check_settings() {
     refuse_placeholder $name "${!name}"
   done
   for name in IMAGE_REPOSITORY CHART_REPOSITORY; do
-    [[ ${!name} =~ ^[a-z0-9.-]+[.:][a-z0-9]+/[a-z0-9._/-]*[a-z0-9]$ ]] ||
-      fail "$name must be a registry's host and a path in lower case, without a scheme or a tag: ${!name}"
+    rule=$(check_repository $name) || fail "$rule"
   done
   [ "$CHART_REPOSITORY/quoll" != "$IMAGE_REPOSITORY" ] ||
     fail "the chart would replace the image $IMAGE_REPOSITORY. Choose another CHART_REPOSITORY."

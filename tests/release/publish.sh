@@ -66,6 +66,7 @@ build_chart
 NUGET_API_KEY='' ends_with 1 'NUGET_API_KEY is not set' publish
 IMAGE_REPOSITORY=registry.example.com/quoll ends_with 1 'IMAGE_REPOSITORY is a placeholder' publish
 CHART_REPOSITORY=localhost:5000/OWNER/charts ends_with 1 'CHART_REPOSITORY is a placeholder' publish
+CHART_REPOSITORY=localhost:5000/Team/charts ends_with 1 'CHART_REPOSITORY must be .* in lower case' publish
 CHART_REPOSITORY=localhost:5000/team ends_with 1 'the chart would replace the image' publish
 REGISTRY_PASSWORD=wrong ends_with 1 'invalid username/password' publish
 echo >> files/compose.yaml

@@ -6,10 +6,11 @@ namespace Quoll.Interop.Packages;
 public sealed class ReleaseScriptTests
 {
     private const string Repository = """
-        export GIT_CONFIG_GLOBAL=/dev/null
+        export GIT_CONFIG_GLOBAL=/dev/null IMAGE_REPOSITORY=
         git() { command git -c user.name=test -c user.email=test@example.com -c protocol.file.allow=always "$@" >&2; }
         mkdir -p "$1/origin/src" && cd "$1/origin"
         cp "$0/release.sh" .
+        install -D "$0/packaging/release/names.sh" packaging/release/names.sh
         sed 's#<Version>.*<#<Version>7.3.0<#' "$0/src/Version.props" > src/Version.props
         git init && git add . && git commit -m first && git commit --allow-empty -m second
         """;
@@ -35,6 +36,21 @@ public sealed class ReleaseScriptTests
     public async Task A_release_whose_version_could_mean_other_files_is_refused(string commands, string why)
     {
         var run = await RunAsync(commands);
+
+        Assert.Contains(why, run.Errors, StringComparison.Ordinal);
+        Assert.Equal(2, run.ExitCode);
+    }
+
+    [Theory]
+    [InlineData("ghcr.io/Team/quoll", "IMAGE_REPOSITORY must be")]
+    [InlineData("https://ghcr.io/team/quoll", "IMAGE_REPOSITORY must be")]
+    [InlineData("ghcr.io/team/quoll:1", "IMAGE_REPOSITORY must be")]
+    [InlineData("team/quoll", "IMAGE_REPOSITORY must be")]
+    [InlineData("ghcr.io/team/quoll", "exists already")]
+    [InlineData("localhost:5000/quoll", "exists already")]
+    public async Task Only_a_valid_name_of_the_image_reaches_the_next_check(string name, string why)
+    {
+        var run = await RunAsync($"mkdir -p artifacts/release/7.3.2; IMAGE_REPOSITORY={name} ./release.sh");
 
         Assert.Contains(why, run.Errors, StringComparison.Ordinal);
         Assert.Equal(2, run.ExitCode);
