@@ -28,7 +28,10 @@ jobs:
         with:
           # The upgrade test builds the last release from the history.
           fetch-depth: 0
-      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      # The runner's user owns the workspace. A clone from it opens the directory .git.
+      - run: |
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          git config --global --add safe.directory "$GITHUB_WORKSPACE/.git"
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json

@@ -22,7 +22,7 @@ jobs:
         with:
           # The version counts the commits, and the trials of upgrades build the last release.
           fetch-depth: 0
-      # A clone from a file URL opens the directory .git.
+      # The runner's user owns the workspace. A clone from it opens the directory .git.
       - run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           git config --global --add safe.directory "$GITHUB_WORKSPACE/.git"

@@ -43,7 +43,10 @@ jobs:
         with:
           # The version counts the commits.
           fetch-depth: 0
-      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      # The runner's user owns the workspace. A clone from it opens the directory .git.
+      - run: |
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          git config --global --add safe.directory "$GITHUB_WORKSPACE/.git"
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json

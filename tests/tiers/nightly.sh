@@ -39,9 +39,10 @@ seconds_left() { echo $((minutes * 60 + began - SECONDS)); }
 
 # The mutants run beside all other parts. Those have real timeouts, so the mutants get only idle processor time. They
 # need a compiler and build processes of their own, because the other builds would inherit that priority with them.
+# Their limit leaves half an hour of the workflow's six hours for its setup, the builds and the upload of the results.
 start_mutants() {
   SharedCompilationId=quoll-mutants MSBUILDDISABLENODEREUSE=1 chrt --idle 0 \
-    "$simulator" mutants --time-limit $((6 * 3600)) > "$results/mutants.md" 2>&1 &
+    "$simulator" mutants --time-limit $((330 * 60)) > "$results/mutants.md" 2>&1 &
   mutants=$!
   trap 'kill "$mutants" 2> /dev/null || true; rm -rf "$logs"' EXIT
 }
@@ -205,8 +206,8 @@ for reader in "${readers[@]}"; do
   run_share "fuzzer $reader" "$fuzzer $reader --replay FILE" "$fuzzer" "$reader" --guided --seed "$seed" --seconds
 done
 
-await_mutants
 run_memory_search
+await_mutants
 
 printf '\nCovered with --minutes %d --seed %d:\n' "$minutes" "$seed"
 sed 's/^/  /' "$logs/covered"

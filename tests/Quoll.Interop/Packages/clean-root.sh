@@ -13,5 +13,11 @@ exec unshare --mount --propagation private --uts --pid --fork --kill-child bash 
     mount --bind /dev "$root/dev" &&
     mount -t proc proc "$root/proc" &&
     ip link set lo up || exit 77
+
+  # In a container, these two files are mounts, which the copy lacks. They are copied, so that no command can change
+  # the originals. Without ::1, localhost has one address on every machine.
+  rm -f "$root/etc/resolv.conf" "$root/etc/hosts"
+  [ ! -e /etc/resolv.conf ] || cp /etc/resolv.conf "$root/etc" || exit
+  sed "/^::1[[:space:]]/d" /etc/hosts > "$root/etc/hosts" || exit
   exec chroot "$root" "${@:3}"
 ' clean-root "$@"
