@@ -111,8 +111,9 @@ test_project() {
 last_release=$(sed -nE 's/^\| [0-9.]+ \| ([0-9a-f]{7,}) \|.*/\1/p' RELEASING.md | tail -n 1)
 
 # Usage: clone_last_release FOLDER
+# Git compares the path literally with its setting safe.directory, so "." would not match.
 clone_last_release() {
-  git clone --quiet --no-checkout . "$1" && git -C "$1" checkout --quiet --detach "$last_release"
+  git clone --quiet --no-checkout "$PWD" "$1" && git -C "$1" checkout --quiet --detach "$last_release"
 }
 
 # Usage: publish_native CHECKOUT FOLDER
