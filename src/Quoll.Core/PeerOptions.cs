@@ -150,6 +150,9 @@ public sealed record PeerOptions
     /// <summary><c>super:&lt;base64&gt;</c>: the digest identity that may do everything; null for none.</summary>
     public string? SuperDigest { get => _superDigest; init => _superDigest = value; }
 
+    /// <summary>True if a certificate is the only way to become the superuser.</summary>
+    internal bool HasOnlySuperSubject => SuperSubject is not null && SuperDigest is null && Sasl.SuperUsers.Count == 0;
+
     public bool DigestAuthenticationEnabled { get; init; } = true;
 
     /// <summary>The hash of digest identities: SHA1, MD5, SHA-256, -384 or -512, or SHA3-256, -384 or -512.</summary>

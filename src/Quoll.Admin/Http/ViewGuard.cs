@@ -42,9 +42,9 @@ internal sealed class ViewGuard(AdminSubject subject)
             peer.Introspection.OwnsRoot(caller.Identities),
             peer.Introspection.MayUse(DataTree.Root, Permissions.Read, caller.Identities)));
         if (!ownsRoot && WhyOnlyOwners(question, caller) is { } why)
-            return why + AdviceFor(question, caller);
+            return why + AdviceFor(question);
         if (!IsAdmitted(caller))
-            return $"it answers only users who have logged in{AdviceFor(question, caller)}";
+            return $"it answers only users who have logged in{AdviceFor(question)}";
         return readsRoot ? null : "it answers only users who may read the root znode";
     }
 
@@ -53,7 +53,7 @@ internal sealed class ViewGuard(AdminSubject subject)
         peer => peer.Introspection.Tree.Find(Database.ConfigPath) is not 0 and var config
             && peer.Introspection.MayUse(config, Permissions.Read, caller.Identities));
 
-    private static string AdviceFor(ViewQuestion question, Caller caller) => question switch
+    private string AdviceFor(ViewQuestion question) => question switch
     {
         { Proof: Proof.Invalid } =>
             ". It has not recognized the asking server: both need the same sessionSecretFile, and clocks that differ "
@@ -61,7 +61,8 @@ internal sealed class ViewGuard(AdminSubject subject)
 
         // The user of a console cannot pass options to the other servers.
         _ when question.Line.Contains($"?{Viewer.Key}=", StringComparison.Ordinal) => "",
-        _ when caller.HasCertificate => ". Use --client-configuration with the certificate of such a user",
+        _ when subject.Configuration().Peer.HasOnlySuperSubject =>
+            ". Use --client-configuration with the certificate of such a user",
         _ => ". Use --auth to log in as such a user",
     };
 

@@ -37,7 +37,7 @@ internal static class ServerChecks
             .. AgreementChecks.OfVotes(state, configured),
             .. AdviceOnSetup(state.Servers, config),
             .. survey.Failures.Values.Select(
-                failure => Finding.Warn(failure, $"Pass valid credentials with {LoginAdvice.OptionFor(invocation)}.")),
+                failure => Finding.Warn(failure, $"Pass valid credentials, {LoginAdvice.How(invocation)}.")),
         ];
         if (survey.Ensemble is { } ensemble && RoomShortage.Worst(ensemble, state.Servers) is { } shortage)
             findings.Add(shortage.Finding);
@@ -144,7 +144,7 @@ internal static class ServerChecks
         {
             return Finding.Warn(
                 $"The leader's clock was not checked: a test znode could not be created. Detail: {e.Message}",
-                $"The check needs permission to create a znode in /. Log in with {LoginAdvice.OptionFor(invocation)}.");
+                $"The check needs permission to create a znode in /. Log in, {LoginAdvice.How(invocation)}.");
         }
     }
 }

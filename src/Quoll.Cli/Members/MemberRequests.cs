@@ -47,7 +47,7 @@ internal sealed class MemberRequests(Invocation invocation)
         {
             throw Failure(
                 "this command needs the permission to write /zookeeper/config, as reconfig does. "
-                + $"Log in as the superuser, with {LoginAdvice.OptionFor(invocation)}");
+                + $"Log in as the superuser, {LoginAdvice.How(invocation)}");
         }
         catch (ZooKeeperException e) when (e.Error == ErrorCode.Unimplemented)
         {

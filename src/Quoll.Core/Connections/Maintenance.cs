@@ -81,11 +81,11 @@ internal sealed class Maintenance(
 
     private string? WhyNotEnd(ProvedIdentity[] identities)
     {
-        var hasCertificate = identities.Any(each => each.Scheme == "x509");
+        var byCertificate = database.Options.HasOnlySuperSubject;
         if (database.Options.SessionSecret is not null && !identities.Any(each => each.Scheme == AccessControl.Super))
-            return NeedsSuperuser + (hasCertificate ? "--client-configuration as the superuser" : ByPassword);
+            return NeedsSuperuser + (byCertificate ? "--client-configuration as the superuser" : ByPassword);
         if (!access.OwnsRoot(database.Tree, identities))
-            return NeedsOwner + (hasCertificate ? "--client-configuration" : "--auth");
+            return NeedsOwner + (byCertificate ? "--client-configuration" : "--auth");
         if (!context.Leads() || context.State.Mode != ServingMode.Serving)
             return "the server that received the request is not the leader, or is stepping down";
         return context.State.DiskHasFreeSpace ? null : "the leader's disk is full";

@@ -145,6 +145,16 @@ public sealed class FirstSlipsTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task The_servers_advise_a_password_if_their_superuser_has_one()
+    {
+        await _ensemble.StartAsync("app", "DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4=");
+        await using var other = await ZooKeeperClient.ConnectAsync(_ensemble.OptionsOf("admin"), Stop);
+
+        foreach (var command in (string[])["sessions", $"sessions --end {other.Session!.Id} --yes"])
+            Assert.Contains("--auth", await _ensemble.RunAsAsync("app", $"! quoll {command}"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_admin_sees_the_users_and_an_open_znode_only_in_a_terminal_or_in_JSON()
     {
         await _ensemble.StartAsync("app");

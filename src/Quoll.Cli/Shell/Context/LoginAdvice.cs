@@ -2,19 +2,21 @@ using Quoll.Client;
 
 namespace Quoll.Cli.Shell;
 
-/// <summary>Says how to become another user. Users who have only a certificate have no password to give.</summary>
+/// <summary>
+/// Says how to become another user. If the user has only a certificate, the ensemble may have no passwords at all. The
+/// shell cannot know that, so it then names a certificate as an example.
+/// </summary>
 internal static class LoginAdvice
 {
-    /// <summary>The option with which the user has logged in, or could.</summary>
-    public static string OptionFor(ZooKeeperClientOptions? options) =>
-        HasOnlyCertificate(options) ? "--client-configuration" : "--auth";
+    private const string ByCertificate = "for example with another certificate (--client-configuration)";
 
-    /// <inheritdoc cref="OptionFor(ZooKeeperClientOptions?)"/>
-    public static string OptionFor(Invocation invocation) => OptionFor(OptionsOf(invocation));
+    /// <summary>The end of a sentence such as "Log in as the superuser, …".</summary>
+    public static string How(Invocation invocation) =>
+        HasOnlyCertificate(OptionsOf(invocation)) ? ByCertificate : "with --auth";
 
     /// <summary>A sentence for a user whom an ACL has refused.</summary>
     public static string AfterRefusal(ZooKeeperClientOptions? options) => HasOnlyCertificate(options)
-        ? "Connect with the certificate of a user who has access (--client-configuration)."
+        ? $"Log in as a user who has access, {ByCertificate}."
         : "Add an identity with addauth or --auth.";
 
     /// <inheritdoc cref="AfterRefusal(ZooKeeperClientOptions?)"/>

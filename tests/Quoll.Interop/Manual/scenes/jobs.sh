@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 scene_jobs() {
   init_ensemble
-  cp -r prod/clients/app /etc/app
+  cp -r prod/clients/app /etc/reports
   run 'export QUOLL_SERVER'
 
   # The run outlasts the 15 seconds that a stop allows by default.
