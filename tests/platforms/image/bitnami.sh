@@ -4,7 +4,7 @@ bitnami_probe=/opt/bitnami/scripts/zookeeper/healthcheck.sh
 
 # Creates certificates and stores in the current folder, with the image's own keytool.
 make_stores() {
-  run_container --rm --network none --volume "$PWD:/mnt" --workdir /mnt --entrypoint bash "$image" -ec '
+  podman run --rm --network none --volume "$PWD:/mnt" --workdir /mnt --entrypoint bash "$image" -ec '
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=zk -keyout key -out ca \
       -addext subjectAltName=DNS:localhost
     openssl pkcs12 -export -in ca -inkey key -passout pass:first -out first

@@ -7,7 +7,7 @@ check_ensemble() {
   podman network exists zk || podman network create zk
   for id in 1 2 3; do
     name=zk-$((id - 1))
-    run_container --detach --name "$name" --hostname "$name" --network zk --network-alias "$name.zk" \
+    podman run --detach --name "$name" --hostname "$name" --network zk --network-alias "$name.zk" \
       "${options[@]//'{id}'/$id}"
   done
   for name in zk-{0,1,2}; do eventually inside "$1" "$name"; done

@@ -20,7 +20,8 @@ set_up_podman() {
   export DISABLE_HC_SYSTEMD=true
   cat > containers.conf <<END
 [containers]
-# With cgroup v2, the cage may have no controllers, so the containers must work without limits.
+# With cgroup v2, the cage may have no controllers, so the containers must work without cgroups and limits.
+cgroups = "disabled"
 pids_limit = 0
 default_ulimits = ["nofile=1024:1024", "nproc=4096:4096"]
 default_sysctls = []
@@ -67,11 +68,8 @@ eventually() {
   done
 }
 
-# No scenario sets a limit. Without a cgroup, a container also runs where the cage has no controllers.
-run_container() { podman run --cgroups disabled "$@"; }
-
 # Usage: launch ARGUMENT..., as for podman run. The container is called "server", and uses the cage's loopback.
-launch() { run_container --detach --name server --network host "$@"; }
+launch() { podman run --detach --name server --network host "$@"; }
 
 start() {
   launch "$@"
@@ -92,7 +90,7 @@ stop() {
 # Usage: refuses MESSAGE ARGUMENT..., as for podman run
 refuses() {
   local status=0
-  run_container --rm --timeout 60 --network none "${@:2}" &> refusal || status=$?
+  podman run --rm --timeout 60 --network none "${@:2}" &> refusal || status=$?
   cat refusal
   ((status >= 1 && status <= 4))
   grep --quiet --extended-regexp -- "$1" refusal
