@@ -142,6 +142,9 @@ public sealed class FirstSlipsTests : IAsyncDisposable
         }
 
         Assert.DoesNotMatch("--auth", await _ensemble.RunAsAsync("app", "quoll doctor || true"));
+        var subtree = $"--server {_ensemble.Addresses}/app";
+        Assert.Empty(await _ensemble.RunAsAsync("admin", $"quoll setquota -n 3 / {subtree}"));
+        Assert.Matches("enforceQuota=true", await _ensemble.RunAsAsync("admin", $"quoll setquota -N 3 / {subtree}"));
     }
 
     [Fact]

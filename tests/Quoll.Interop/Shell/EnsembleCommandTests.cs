@@ -57,8 +57,11 @@ public sealed class EnsembleCommandTests(RecipeServers servers)
         var file = directory.File("members");
         await File.WriteAllLinesAsync(file, without, TestContext.Current.CancellationToken);
         printed = await shell.DoAsync(["reconfig", "-file", file, .. Super]);
-        Assert.Equal(without, printed[1..3]);
-        Assert.Equal(printed[1..], await shell.DoAsync("config"));
+
+        // The former leader returns with an entry that has no client port.
+        Assert.Matches($"^Warning: server {ensemble.NumberOf(leader)} .* was not checked", printed[0]);
+        Assert.Equal(without, printed[2..4]);
+        Assert.Equal(printed[2..], await shell.DoAsync("config"));
     }
 
     [Theory]

@@ -60,7 +60,7 @@ public sealed partial class SameAnswersTests(RecipeServers servers)
         await theirs.RunAsync("create /zookeeper");
         await theirs.RunAsync("create /zookeeper/quota");
         await theirs.RunAsync("setquota -N 1 /queue");
-        await ours.DoAsync("setquota", "-N", "1", "/queue");
+        Assert.Empty(await ours.DoAsync("setquota", "-N", "1", "/queue"));
         await whole.DoAsync("setquota", "-N", "1", "/");
 
         await top.DoAsync("stat", "/theirs/zookeeper/quota/queue/zookeeper_limits");

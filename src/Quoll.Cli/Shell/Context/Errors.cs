@@ -36,7 +36,9 @@ internal static class Errors
             ErrorCode.ConnectionLoss =>
                 "Check the addresses in --server. "
                 + "Run quoll status to see whether the servers are running and have a quorum."
-                + (client?.Options.Tls is null ? "" : " A server that rejects your certificate says why in its log."),
+                + (client?.Options.Tls is null
+                    ? " If their ports need TLS, add --client-configuration."
+                    : " A server that rejects your certificate says why in its log."),
             ErrorCode.Unimplemented => "This server does not support the request: it may be too old, or the feature is disabled.",
             ErrorCode.ReconfigDisabled =>
                 "The servers need reconfigEnabled=true. Alternatively, edit each server's configuration file, "

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Quoll.Admin.Shapes;
 using Quoll.Client;
 using Quoll.Protocol;
 
@@ -68,6 +69,9 @@ internal static class QuotaCommands
             {
                 await client.SetAsync(Limits(at), Write(quota), existing.Value.Stat.Version, invocation.Stop);
             }
+
+            if (given.Exists(each => each.Second.EndsWith("HardLimit", StringComparison.Ordinal)) && !shell.IsZkCli)
+                await WarnUnlessEnforcedAsync(invocation, client);
         }, [path, .. limits]);
     }
 
@@ -97,6 +101,22 @@ internal static class QuotaCommands
                 quota[key] = -1;
             await client.SetAsync(Limits(at), Write(quota), znode.Stat.Version, invocation.Stop);
         }, [path, .. limits]);
+    }
+
+    // Apache's server does not report the key, and Quoll's does so only to operators. Both cases get no warning.
+    private static async Task WarnUnlessEnforcedAsync(Invocation invocation, ZooKeeperClient client)
+    {
+        if (client.State.Server is not { } server)
+            return;
+        await using var survey = new ShellSurvey(invocation);
+        var asked = await survey.Questions.AskStateAsync(server, invocation.Stop);
+        var (own, _) = await survey.Questions.ViewAsync(
+            asked, "servers?", PeerJson.Default.SettingsAnswer, invocation.Stop);
+        if (own?.Settings.Any(setting => setting is { Key: "enforceQuota", Value: "false" }) == true)
+        {
+            invocation.Console.Note(
+                $"Warning: {server} does not enforce hard limits. Set enforceQuota=true on all servers.");
+        }
     }
 
     // Servers read only the quotas below their own /zookeeper, whatever the root of the connection string is.
