@@ -59,7 +59,8 @@ internal sealed record AskedServer(
 
     /// <summary>Sends <c>srvr</c>, and waits up to two seconds for the answer.</summary>
     public static async Task<AskedServer> AskAsync(
-        string server, Func<SslClientAuthenticationOptions>? tls, CancellationToken stop, OrderedDialer? dialer = null) =>
+        string server, Func<SslClientAuthenticationOptions>? tls, CancellationToken stop,
+        OrderedDialer? dialer = null) =>
         Of(server, await FourLetterWord.AskAsync(server, "srvr", tls, stop, dialer));
 
     public static AskedServer Of(string server, WordAnswer answer) =>

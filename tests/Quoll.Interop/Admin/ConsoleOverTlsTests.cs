@@ -42,7 +42,7 @@ public sealed class ConsoleOverTlsTests : IAsyncDisposable
 
         async Task UntilWholeAsync()
         {
-            await UntilAsync("overview", answer => (answer.States(), answer.Text("certificate")) == (Whole, "CN=admin"));
+            await UntilAsync("overview", each => (each.States(), each.Text("certificate")) == (Whole, "CN=admin"));
             await UntilAsync("ensemble", answer => answer.List("servers").Count == 3);
             foreach (var topic in (string[])["sessions", "recipes", "events", "history"])
                 await UntilAsync(topic, answer => $"{answer}".Contains($"\"{third}\"", StringComparison.Ordinal));
@@ -113,7 +113,8 @@ public sealed class ConsoleOverTlsTests : IAsyncDisposable
     {
         using var other = new TestAuthority("Other CA");
         var both = _site.FileWith($"{File.ReadAllText(other.Trust)}\n{File.ReadAllText(_site.Authority.Trust)}");
-        string[] own = [$"ssl.keyStore.location={other.Issue("CN=1", TlsSite.Hosts)}", $"ssl.trustStore.location={both}"];
+        var key = other.Issue("CN=server1", TlsSite.Hosts);
+        string[] own = [$"ssl.keyStore.location={key}", $"ssl.trustStore.location={both}"];
         _site.Trust = both;
         await _site.StartUnderFirstAsync(id =>
         [
@@ -134,7 +135,8 @@ public sealed class ConsoleOverTlsTests : IAsyncDisposable
 
         async Task<double> FailedHandshakesAsync()
         {
-            var (text, _) = await FourLetterWord.AskAsync(_site.Servers[1].Address, "mntr", _site.TlsOf("app"), default);
+            var (text, _) = await FourLetterWord.AskAsync(
+                _site.Servers[1].Address, "mntr", _site.TlsOf("app"), default);
             return MonitorNumbers.Parse(text)!["zk_unsuccessful_handshake"]!.Value;
         }
     }

@@ -91,7 +91,7 @@ public sealed class ViewerRightsTests : IAsyncDisposable
             ViewCaller.Sign($"changes?{ViewCaller.Superuser}&after=0x0&follow=false", 2),
         ];
 
-        Assert.StartsWith("{\"total\"", await asked.AskAsync(ViewCaller.Sign(question, 2), key), StringComparison.Ordinal);
+        Assert.Matches("^{\"total\"", await asked.AskAsync(ViewCaller.Sign(question, 2), key));
         foreach (var line in wrong)
             Assert.Matches(Refused, await asked.AskAsync(line, key));
         Assert.StartsWith("[", await asked.SendAsync(ViewCaller.Sign("hist?", 2), key), StringComparison.Ordinal);

@@ -63,7 +63,8 @@ public sealed class FirstSlipsTests : IAsyncDisposable
         await _ensemble.StartAsync("app");
         using var files = new TempDirectory();
         var (own, admin) = (files.File("client.pem"), $"{_ensemble.FolderOf("admin")}/client.pem");
-        (string, string, string)[] slips = [(own, Key, own), (Ca, own, own), (Ca, Ca, Ca), (Ca, files.Path, files.Path)];
+        (string, string, string)[] slips =
+            [(own, Key, own), (Ca, own, own), (Ca, Ca, Ca), (Ca, files.Path, files.Path)];
         foreach (var (ca, key, named) in slips)
         {
             var refusal = Assert.Throws<ArgumentException>(() => ZooKeeperClientOptions.TlsFromPemFiles(ca, key));
@@ -150,11 +151,12 @@ public sealed class FirstSlipsTests : IAsyncDisposable
     [Fact]
     public async Task The_servers_advise_a_password_if_their_superuser_has_one()
     {
-        await _ensemble.StartAsync("app", "DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4=");
+        await _ensemble.StartAsync(
+            "app", "DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4=");
         await using var other = await ZooKeeperClient.ConnectAsync(_ensemble.OptionsOf("admin"), Stop);
 
         foreach (var command in (string[])["sessions", $"sessions --end {other.Session!.Id} --yes"])
-            Assert.Contains("--auth", await _ensemble.RunAsAsync("app", $"! quoll {command}"), StringComparison.Ordinal);
+            Assert.Matches("--auth", await _ensemble.RunAsAsync("app", $"! quoll {command}"));
     }
 
     [Fact]

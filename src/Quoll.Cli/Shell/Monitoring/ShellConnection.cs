@@ -17,7 +17,7 @@ internal sealed partial record ShellConnection(string Server, string Address, IR
     /// <summary>The session, as 0x…; empty if the connection has none, such as that of a four-letter word.</summary>
     public string Session => Field("sid");
 
-    /// <summary>The SASL user or the certificate's subject; null if there is none, or the server does not say.</summary>
+    /// <summary>The SASL user or the certificate's subject; null if the server names none.</summary>
     public string? User { get; init; }
 
     public long Received => Number("recved");
