@@ -29,15 +29,20 @@ internal static class UndeleteCommand
             // A wrong --data is reported at once, even if no server answers.
             Sources.OpenWholeServer(source, invocation.Get(logs));
             ServerAccess.Adopt(invocation, source);
-            var changed = await LatestPossibleDeleteAsync(invocation, real);
+
+            // The ensemble is asked before the files are read, but their errors take precedence over its own.
+            var latest = LatestPossibleDeleteAsync(invocation, real);
+            await ((Task)latest).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var files = await Sources.OpenCurrentAsync(invocation, source, invocation.Get(logs));
-            var (point, earlier) = BeforeDelete(files, real, changed, invocation);
+            var (point, deletion) = BeforeDelete(files, real, invocation);
+            if (WhyDoubtful(deletion, await latest) is { } doubt)
+                invocation.Console.Error($"Warning: {doubt}");
             var then = await Sources.LoadAsync(invocation, source, invocation.Get(logs), point, ignoresDigests: false);
             invocation.Console.Note($"State as of {Sources.MomentOf(then)}");
             var into = invocation.Get(path).TrimEnd('/').PadLeft(1, '/');
             var restore = new SubtreeRestore(invocation, then, real, into) { RefusesExposedNames = true };
             await restore.RunAsync(source, invocation.Get(logs));
-            if (earlier.Count == 0)
+            if (deletion.Earlier is not { Count: > 0 } earlier)
                 return;
             invocation.Console.Error(
                 $"{earlier.Describe(real)} To undo that series too, run: "
@@ -80,16 +85,14 @@ internal static class UndeleteCommand
         }
     }
 
-    private static (BackupPoint Point, EarlierDeletes Earlier) BeforeDelete(
-        BackupSource source, string path, Zxid? latestPossible, Invocation invocation)
+    private static (BackupPoint Point, LastDelete Deletion) BeforeDelete(
+        BackupSource source, string path, Invocation invocation)
     {
         var deletion = LastDelete.Find(source, path, until: null, invocation.Stop);
         if (deletion.Warning is { } warning)
             invocation.Console.Error(warning);
-        if (deletion.First is not null && WhyDoubtful(deletion, latestPossible) is { } doubt)
-            invocation.Console.Error($"Warning: {doubt}");
         return deletion.First is { } first
-            ? (new BackupPoint(null, new Zxid(first.Value - 1)), deletion.Earlier)
+            ? (new BackupPoint(null, new Zxid(first.Value - 1)), deletion)
             : throw new ShellException(
                 $"The server's logs contain no delete of {path}. "
                 + "If the delete is older than the logs, use quoll restore with a backup.");

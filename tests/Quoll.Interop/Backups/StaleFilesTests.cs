@@ -82,6 +82,9 @@ public sealed class StaleFilesTests : IAsyncDisposable
         Assert.Contains(printed, line => line.Contains("may not read the znode's parent", StringComparison.Ordinal));
         Assert.DoesNotContain(printed, line => line.Contains(Warning, StringComparison.Ordinal));
         Assert.Equal(2, code);
+        string[] offline = ["--data", server.ConfigFile, "--timeout", "1s"];
+        Assert.Equal(1, (await shell.RunAsync(["undelete", "/never", .. offline])).Code);
+        Assert.Equal(6, (await shell.RunAsync(["undelete", "/closed/x", .. offline])).Code);
     }
 
     [Fact]
