@@ -87,7 +87,7 @@ command -v micromamba > /dev/null || refuse "install micromamba, which fetches g
 . tests/tiers/common.sh
 . tests/tiers/packages.sh
 
-install "${compilers[@]}" clang lld libgcc-12-dev-arm64-cross binutils jq python3 qemu-user
+install "${compilers[@]}" clang lld llvm libgcc-12-dev-arm64-cross binutils jq python3 qemu-user
 install adduser apache2-utils curl docker-registry iproute2 openssl procps skopeo systemd systemd-container unzip
 install_from_conda helm kubernetes-helm
 [ ! -s "$logs/left-out" ] || refuse "cannot continue without $(cat "$logs/left-out")"

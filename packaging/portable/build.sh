@@ -9,8 +9,12 @@ case $* in
   *) echo "Usage: build.sh amd64|arm64" >&2; exit 2 ;;
 esac
 cd "$(dirname "$0")/../.."
-if ! command -v clang > /dev/null || ! command -v ld.lld > /dev/null; then
-  echo "build.sh: install clang and lld; for arm64, also Debian's libgcc-12-dev-arm64-cross" >&2
+tools=(clang ld.lld)
+
+# The objcopy of binutils cannot strip a program for another processor.
+[ "$1" = amd64 ] || tools+=(llvm-objcopy)
+if ! hash "${tools[@]}"; then
+  echo "build.sh: install clang and lld; for arm64, also Debian's llvm and libgcc-12-dev-arm64-cross" >&2
   exit 2
 fi
 sysroot=$(packaging/portable/sysroot.sh "$1")
