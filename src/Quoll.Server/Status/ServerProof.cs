@@ -5,7 +5,7 @@ using Quoll.Core.Sessions;
 
 namespace Quoll.Server.Status;
 
-/// <summary>What a question's proof says about its sender.</summary>
+/// <summary>The result of checking the proof in a question.</summary>
 internal enum Proof
 {
     /// <summary>The question has none, or has come without TLS.</summary>

@@ -11,7 +11,7 @@ using Quoll.Tools.StatusClient;
 
 namespace Quoll.Interop.Admin;
 
-/// <summary>What the console of a server shows of members that have no plaintext port.</summary>
+/// <summary>A server's console shows the members that have no plaintext port.</summary>
 [Trait("server", "Quoll")]
 public sealed class ConsoleOverTlsTests : IAsyncDisposable
 {

@@ -14,7 +14,7 @@ using Quoll.Recipes;
 
 namespace Quoll.Interop.Security;
 
-/// <summary>What programs and the shell say when they first meet the ensemble of <c>quoll init</c>.</summary>
+/// <summary>Programs and the shell name the usual mistakes on the ensemble of <c>quoll init</c>.</summary>
 [Trait("server", "Quoll")]
 public sealed class FirstSlipsTests : IAsyncDisposable
 {
