@@ -129,9 +129,16 @@ internal sealed class InitWriter(InitFolder folder, Action<string> note)
     private void Add(string name, string text)
     {
         folder.Add(name, text);
-        if (!HasText(name, text))
+        if (!HasText(name, text) && !HasSettings(name, text))
             note($"Kept the existing {folder.PathOf(name)} unchanged, although it differs from what init would write.");
     }
+
+    // The order of the settings has no effect, and the manual appends the entry of an added server.
+    private bool HasSettings(string name, string text) =>
+        name.EndsWith("/zoo.cfg", StringComparison.Ordinal) && Sorted(folder.Read(name)).SequenceEqual(Sorted(text));
+
+    private static IEnumerable<string> Sorted(string text) =>
+        text.ReplaceLineEndings("\n").Split('\n').Order(StringComparer.Ordinal);
 
     private bool HasText(string name, string text) =>
         folder.Has(name) && folder.Read(name).ReplaceLineEndings() == text.ReplaceLineEndings();

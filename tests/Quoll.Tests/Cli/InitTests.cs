@@ -234,6 +234,19 @@ public sealed class InitTests : IDisposable
         Assert.Contains("client.pem", ChangedSince(before));
     }
 
+    [Fact]
+    public void A_configuration_is_reported_as_different_only_until_it_has_the_entry_of_an_added_server()
+    {
+        Run(0, First);
+        var (plan, config) = (At("init.cfg"), At("servers/zk1/zoo.cfg"));
+        File.WriteAllText(plan, File.ReadAllText(plan).Replace("zk3", "zk3,zk4", StringComparison.Ordinal));
+        Assert.Contains($"Kept the existing {config}", Run(0), StringComparison.Ordinal);
+
+        File.AppendAllText(config, "server.4=zk4:2888:3888\n");
+
+        Assert.DoesNotContain($"Kept the existing {config}", Run(0), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("servers/zk1/ca.pem", "does not work with")]
     [InlineData("ca.key", "is not the key of")]
