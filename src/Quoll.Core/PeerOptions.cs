@@ -20,6 +20,7 @@ public sealed record PeerOptions
     private MemoryLimits _memory = new();
     private string? _superDigest;
     private string? _superSubject;
+    private string? _superPrefix;
     private AdmissionOptions _admission = new();
     private ThrottleOptions _throttle = new();
     private RateLimitOptions _rateLimit;
@@ -151,7 +152,8 @@ public sealed record PeerOptions
     public string? SuperDigest { get => _superDigest; init => _superDigest = value; }
 
     /// <summary>True if a certificate is the only way to become the superuser.</summary>
-    internal bool HasOnlySuperSubject => SuperSubject is not null && SuperDigest is null && Sasl.SuperUsers.Count == 0;
+    internal bool HasOnlySuperSubject =>
+        (SuperSubject ?? SuperPrefix) is not null && SuperDigest is null && Sasl.SuperUsers.Count == 0;
 
     public bool DigestAuthenticationEnabled { get; init; } = true;
 
@@ -166,6 +168,9 @@ public sealed record PeerOptions
 
     /// <summary>The subject of the certificate whose owner may do everything; null for none.</summary>
     internal string? SuperSubject { get => _superSubject; init => _superSubject = value; }
+
+    /// <summary>The start of the common names of further superusers (<c>superCertificatePrefix</c>), or null.</summary>
+    internal string? SuperPrefix { get => _superPrefix; init => _superPrefix = value; }
 
     /// <summary>Limits on the clients that begin or resume a session at a time (<c>connection_throttle_tokens</c>).</summary>
     internal AdmissionOptions Admission { get => _admission; init => _admission = value; }
@@ -196,8 +201,8 @@ public sealed record PeerOptions
     /// <summary>Age at which a container that never had a child is removed; 0 for never.</summary>
     public long ContainerMaxNeverUsed { get; init; }
 
-    /// <summary>The host writes an audit log (<c>audit.enable</c>), and takes its records from the outbox.</summary>
-    internal bool Audits { get; init; }
+    /// <summary>The changes that the host writes to an audit log. It takes their records from the outbox.</summary>
+    internal AuditScope Audits { get; init; }
 
     /// <summary>The server takes the requests of ClickHouse Keeper (<c>clickHouseExtensions</c>).</summary>
     internal bool ClickHouseExtensions { get; init; }
@@ -216,6 +221,7 @@ public sealed record PeerOptions
         _memory = next.Memory;
         _superDigest = next.SuperDigest;
         _superSubject = next.SuperSubject;
+        _superPrefix = next.SuperPrefix;
         _admission = next.Admission;
         _throttle = next.Throttle;
         _rateLimit = next.RateLimit;

@@ -36,7 +36,7 @@ public class FolderTests
     private static readonly Dictionary<string, string> HeldTypes = new()
     {
         ["PeerOptions.cs"] = "AdmissionOptions ElectionAlgorithm EnsembleConfig EphemeralOwner Member RateLimitOptions "
-            + "SaslOptions SessionSecret ThrottleOptions AclInheritance",
+            + "SaslOptions SessionSecret ThrottleOptions AclInheritance AuditScope",
         ["Outbox.cs"] = "AuditRecord QuotaExcess TicketCheck",
         ["ClientLane.cs"] = "Client ClientStats RequestStats",
         ["WithheldFrames.cs"] = "Client",

@@ -10,8 +10,10 @@ internal static class RootOwner
     /// <param name="request">The request.</param>
     /// <param name="action">What the caller wants to do, for the log.</param>
     /// <param name="refusal">The first part of the message for other callers.</param>
+    /// <returns>The caller.</returns>
     /// <exception cref="ApiException">The caller is not the superuser, and the root's ACL does not name it.</exception>
-    public static async Task CheckAsync(AdminSubject subject, HttpRequest request, string action, string refusal)
+    public static async Task<Caller> CheckAsync(
+        AdminSubject subject, HttpRequest request, string action, string refusal)
     {
         if (Gate.LoginOf(request) is not [var scheme, ..])
         {
@@ -28,7 +30,7 @@ internal static class RootOwner
         var isOwner = await loop.AskAsync(peer =>
             scheme == "ip" ? peer.Introspection.AddressOwnsRoot(identities) : peer.Introspection.OwnsRoot(identities));
         if (isOwner)
-            return;
+            return caller;
 
         // A wrong digest password shows only here.
         if (scheme == "digest")

@@ -15,9 +15,11 @@ internal sealed class ShedCommand(AdminSubject subject)
     public async Task<HttpAnswer> AnswerAsync(HttpRequest request)
     {
         Guards.CheckOrigin(request);
-        await RootOwner.CheckAsync(subject, request, "close connections", "Only the superuser may close connections");
+        var caller = await RootOwner.CheckAsync(
+            subject, request, "close connections", "Only the superuser may close connections");
         if (!HttpMethods.IsPost(request.Method))
             return Refuse(StatusCodes.Status405MethodNotAllowed, """POST a body such as {"percentage": 25}.""");
+        subject.Gate.OnInvoked(caller, "shed");
         request.HttpContext.Features.Get<IHttpMaxRequestBodySizeFeature>()!.MaxRequestBodySize = MaxBodyBytes;
         try
         {

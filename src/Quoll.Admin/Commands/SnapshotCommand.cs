@@ -27,9 +27,10 @@ internal sealed class SnapshotCommand(AdminSubject subject) : IDisposable
         if (!_settings.TakesSnapshots)
             throw new ApiException(StatusCodes.Status503ServiceUnavailable, "off", "This command is off (admin.restore.enabled).");
         Guards.CheckOrigin(request);
-        await CheckAsync(request);
+        var caller = await CheckAsync(request);
         if (!HttpMethods.IsPost(request.Method))
             throw new ApiException(StatusCodes.Status405MethodNotAllowed, "no-topic", "Send the snapshot with POST.");
+        subject.Gate.OnInvoked(caller, Restore);
 
         // Each member would begin its own history, while the others go on confirming changes.
         if (subject.Configuration().Quorum.Ensemble is { Members.Count: > 1 })
@@ -69,7 +70,7 @@ internal sealed class SnapshotCommand(AdminSubject subject) : IDisposable
     {
         if (!_settings.SendsSnapshots)
             return Refuse(StatusCodes.Status503ServiceUnavailable, "This command is off (admin.snapshot.enabled).");
-        await CheckAsync(request);
+        subject.Gate.OnInvoked(await CheckAsync(request), Name);
         if (!await _one.WaitAsync(0))
             return Refuse(StatusCodes.Status429TooManyRequests,
                 "Another snapshot request is still in progress. Try again later.");
@@ -92,7 +93,7 @@ internal sealed class SnapshotCommand(AdminSubject subject) : IDisposable
 
     public void Dispose() => _one.Dispose();
 
-    private Task CheckAsync(HttpRequest request) => RootOwner.CheckAsync(
+    private Task<Caller> CheckAsync(HttpRequest request) => RootOwner.CheckAsync(
         subject, request, "read or restore a snapshot",
         "A snapshot has the data of all znodes: only the superuser may read or restore it");
 

@@ -127,6 +127,10 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
         refusals.Take([AuditTrail.FailedLogin(
             0, caller.Address, caller.Identities, new LoginFault(scheme, user, $"{why.TrimEnd('.')} (HTTP request)"))]);
 
+    /// <summary>Writes an operator's permitted command to the audit log.</summary>
+    public void OnInvoked(Caller caller, string command) =>
+        refusals.Take([AuditTrail.Invoked(command, 0, caller.Address, caller.Identities)]);
+
     private Caller OfConnection(HttpContext context)
     {
         var connection = context.Connection;

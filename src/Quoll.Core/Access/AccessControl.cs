@@ -26,6 +26,7 @@ internal sealed class AccessControl(PeerOptions options)
     private const string Sasl = "sasl";
     public const string Super = "super";
     private const string X509 = "x509";
+    private const string CommonName = "CN=";
 
     /// <summary>True if one of the identities is of a scheme that every client must use. Only then may a caller ask for anything.</summary>
     public bool Admits(ProvedIdentity[] identities) =>
@@ -144,6 +145,19 @@ internal sealed class AccessControl(PeerOptions options)
         return found;
     }
 
+    /// <summary>
+    /// Removes the digest identities of a client that has a certificate or a SASL name. Any password makes a digest
+    /// identity, so a client could otherwise add the name of another user to its own.
+    /// </summary>
+    public static ProvedIdentity[] WithoutInventedNames(ProvedIdentity[] identities) =>
+        Array.Exists(identities, identity => identity.Scheme is X509 or Sasl)
+            ? Array.FindAll(identities, identity => identity.Scheme != Digest)
+            : identities;
+
+    /// <summary>True for one or more ASCII letters, digits, hyphens or underscores.</summary>
+    public static bool IsPlainName(string name) =>
+        name.Length > 0 && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_');
+
     /// <summary>The list as a caller without ADMIN sees it: no hashes of passwords.</summary>
     public static AclRow[] Redact(AclRow[] entries) =>
         [.. entries.Select(entry => entry is { Scheme: Digest, Name: { } name } && name.Contains(':', StringComparison.Ordinal)
@@ -161,9 +175,14 @@ internal sealed class AccessControl(PeerOptions options)
     {
         Digest => identity.Name == options.SuperDigest,
         Sasl => options.Sasl.SuperUsers.Contains(identity.Name),
-        X509 => identity.Name == options.SuperSubject,
+        X509 => identity.Name == options.SuperSubject || HasSuperPrefix(identity.Name),
         _ => false,
     };
+
+    // The rest must be a plain name, so that neither a host name nor a subject with further attributes matches.
+    private bool HasSuperPrefix(string subject) => options.SuperPrefix is { } prefix
+        && subject.StartsWith(CommonName + prefix, StringComparison.Ordinal)
+        && IsPlainName(subject[(CommonName.Length + prefix.Length)..]);
 
     private ProvedIdentity[] With(ProvedIdentity proved, ProvedIdentity[] identities) =>
         [.. identities.Append(proved).Concat(IsSuperUser(proved) ? [new ProvedIdentity(Super, "")] : []).Distinct()];

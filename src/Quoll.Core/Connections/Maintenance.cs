@@ -43,9 +43,9 @@ internal sealed class Maintenance(
         else if (!MayMaintain(request.Identities))
             Refuse(request, ErrorCode.NoAuth);
         else if (action == (int)MaintenanceAction.HandOver)
-            Reply(request, 0, context.HandOver(argument));
+            RecordAndReply(request, "handOver", 0, context.HandOver(argument));
         else if (action == (int)MaintenanceAction.Shed && argument is >= 0 and <= int.MaxValue)
-            Reply(request, dismissals.Shed((int)argument, request.Client), null);
+            RecordAndReply(request, "shed", dismissals.Shed((int)argument, request.Client), null);
         else
             Refuse(request, ErrorCode.BadArguments);
     }
@@ -59,7 +59,7 @@ internal sealed class Maintenance(
             ?? (owner is null ? "?" : AccessControl.NameOf(owner));
         var printable = string.Concat(name.Take(MaxName).Select(letter => char.IsControl(letter) ? '?' : letter));
         context.Outbox.Notices.Add(new Notice(NoticeKind.SessionEndRequested, session, 0, $"{printable} at {address}"));
-        if (database.Options.Audits)
+        if (database.Options.Audits != AuditScope.None)
             context.Outbox.Audited.Add(new(OpCode.Maintain, session) { Address = address, Identities = identities });
     }
 
@@ -96,6 +96,14 @@ internal sealed class Maintenance(
         var tree = database.Tree;
         var config = tree.Find(Database.ConfigPath);
         return config != 0 && access.Allows(tree.Acls[tree[config].Acl], Permissions.Write, identities);
+    }
+
+    private void RecordAndReply(in ClientRequest request, string command, int count, string? refusal)
+    {
+        var (session, address) = (request.Client.SessionId, request.Client.Address);
+        if (refusal is null && database.Options.Audits != AuditScope.None)
+            context.Outbox.Audited.Add(AuditTrail.Invoked(command, session, address, request.Identities));
+        Reply(request, count, refusal);
     }
 
     private void Refuse(in ClientRequest request, ErrorCode error) =>

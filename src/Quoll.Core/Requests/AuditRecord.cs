@@ -6,7 +6,8 @@ namespace Quoll.Core.Requests;
 /// <summary>A finished operation as plain data, from which the host writes a line of the audit log.</summary>
 /// <param name="Op">
 /// The operation. <see cref="OpCode.Auth"/> stands for a failed authentication, and <see cref="OpCode.CloseSession"/> for the deletion of
-/// an ephemeral znode whose session has ended. <see cref="OpCode.Maintain"/> stands for an operator's end of a session.
+/// an ephemeral znode whose session has ended. <see cref="OpCode.Maintain"/> stands for an operator's
+/// <see cref="Command"/>, or without one for an operator's end of a session.
 /// </param>
 /// <param name="SessionId">The client's session, or the one that an operator ends.</param>
 internal sealed record AuditRecord(OpCode Op, long SessionId)
@@ -26,6 +27,9 @@ internal sealed record AuditRecord(OpCode Op, long SessionId)
     public byte[]? Acl { get; init; }
 
     public ErrorCode Error { get; init; }
+
+    /// <summary>The name of an operator's command, such as <c>handOver</c>; null for other operations.</summary>
+    public string? Command { get; init; }
 
     /// <summary>Null unless the operation is a failed login.</summary>
     public LoginFault? Login { get; init; }

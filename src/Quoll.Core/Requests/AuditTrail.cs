@@ -9,14 +9,17 @@ namespace Quoll.Core.Requests;
 
 /// <summary>Records for the audit log the changes that Apache's server records. Exists only if the log is on.</summary>
 /// <param name="records">Receives the records.</param>
-internal sealed class AuditTrail(List<AuditRecord> records)
+/// <param name="scope">The clients whose changes are recorded.</param>
+internal sealed class AuditTrail(List<AuditRecord> records, AuditScope scope)
 {
     /// <summary>
     /// Copies what the record needs, because the request's bytes are gone when it is answered. Returns null for operations that are not
     /// recorded, and for malformed requests.
     /// </summary>
-    public static AuditedRequest? Describe(in ClientRequest request)
+    public AuditedRequest? Describe(in ClientRequest request)
     {
+        if (scope != AuditScope.All && !Array.Exists(request.Identities, each => each.Scheme == AccessControl.Super))
+            return null;
         var reader = new JuteReader(request.Body);
         var record = new AuditRecord(Operations.ShownAs(request.Op), request.Client.SessionId)
         {
@@ -92,6 +95,10 @@ internal sealed class AuditTrail(List<AuditRecord> records)
         static string Cut(string text) => text.Length > 100 ? text[..100] : text;
     }
 
+    /// <summary>Returns the record of a permitted command, which changes no znode and may still fail.</summary>
+    public static AuditRecord Invoked(string command, long session, string address, ProvedIdentity[] identities) =>
+        new(OpCode.Maintain, session) { Command = command, Address = address, Identities = identities };
+
     /// <summary>This server has refused a change that the leader never received.</summary>
     public void OnRefused(in ClientRequest request, ErrorCode error)
     {
@@ -102,6 +109,8 @@ internal sealed class AuditTrail(List<AuditRecord> records)
     /// <summary>Records the ephemeral znodes that have ended with their session. Every server does this.</summary>
     public void OnEphemeralsEnded(long session, ZnodeChanges changes)
     {
+        if (scope != AuditScope.All)
+            return;
         foreach (var (place, error) in changes.EndedEphemerals)
         {
             var path = changes.PathAt(place).ToArray();

@@ -40,7 +40,9 @@ internal sealed class RequestPipeline
         Watches = watches;
         outbox.Clients.OwesEvents = false;   // an earlier pipeline's connections are closed
         Stats.Namespaces = database.Tree.Namespaces;
-        _audit = database.Options.Audits ? new AuditTrail(outbox.Audited) : null;
+        _audit = database.Options.Audits == AuditScope.None
+            ? null
+            : new AuditTrail(outbox.Audited, database.Options.Audits);
         _digests = new DigestNotices(database, outbox.Notices);
         Applier = new TxnApplier(database);
         Awaited = new AwaitedChanges(database);
@@ -278,7 +280,7 @@ internal sealed class RequestPipeline
         {
             Identities = change.Identities,
             HiddenOps = hiddenOps,
-            Audited = _audit is null ? null : AuditTrail.Describe(change),
+            Audited = _audit?.Describe(change),
         };
         Begin(write, body);
     }

@@ -14,6 +14,7 @@ internal sealed record AuditLine(string Operation, string Result)
 {
     public const string Success = "success";
     public const string Failure = "failure";
+    public const string Invoked = "invoked";
 
     private static readonly (Permissions Permission, char Letter)[] Letters =
     [
@@ -37,7 +38,7 @@ internal sealed record AuditLine(string Operation, string Result)
 
     /// <summary>Returns the line of an operation that the peer has finished.</summary>
     public static AuditLine Of(AuditRecord record, bool hasReasons) =>
-        new(OperationOf(record.Op), record.Error == ErrorCode.Ok ? Success : Failure)
+        new(record.Command ?? OperationOf(record.Op), ResultOf(record))
         {
             Session = "0x" + record.SessionId.ToString("x", CultureInfo.InvariantCulture),
             Users = record.Address is null ? [Environment.UserName] : UsersOf(record.Identities),
@@ -76,6 +77,13 @@ internal sealed record AuditLine(string Operation, string Result)
             hash = unchecked((hash * 31) + character);
         return hash;
     }
+
+    private static string ResultOf(AuditRecord record) => record switch
+    {
+        { Command: not null } => Invoked,
+        { Error: ErrorCode.Ok } => Success,
+        _ => Failure,
+    };
 
     private static string OperationOf(OpCode op) => op switch
     {

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Microsoft.Extensions.Logging;
+using Quoll.Core.Access;
 using Quoll.Core.Requests;
 using Quoll.Protocol;
 using Quoll.Protocol.Platform;
@@ -113,7 +114,7 @@ internal sealed class AuditLog : IDisposable
     public void Dispose()
     {
         if (_hasStarted)
-            _queue.Add(new AuditLine("serverStop", "invoked") { Users = [Environment.UserName] });
+            _queue.Add(new AuditLine("serverStop", AuditLine.Invoked) { Users = [Environment.UserName] });
         _queue.End();
         _thread.Join(StopTimeout);
         var lost = _queue.Count + _batch.Count + _queue.TakeDropped();
@@ -138,7 +139,7 @@ internal sealed class AuditLog : IDisposable
     {
         _format.Clear();
         foreach (var entry in _batch)
-            _format.Add(entry.Time, entry.Line ?? AuditLine.Of(entry.Record!, _settings.HasReasons));
+            _format.Add(entry.Time, entry.Line ?? LineOf(entry.Record!));
         for (var isLast = false; !TryAppend(_format.Written); isLast = _queue.WaitForEnd(RetryInterval))
         {
             if (isLast)
@@ -147,6 +148,14 @@ internal sealed class AuditLog : IDisposable
 
         _queue.OnWritten(_batch);
         return true;
+    }
+
+    // The full log lists all identities, because its lines must be those of Apache's server.
+    private AuditLine LineOf(AuditRecord record)
+    {
+        if (_settings.Scope == AuditScope.Superusers)
+            record = record with { Identities = AccessControl.WithoutInventedNames(record.Identities) };
+        return AuditLine.Of(record, _settings.HasReasons);
     }
 
     private bool TryAppend(ReadOnlySpan<byte> lines)

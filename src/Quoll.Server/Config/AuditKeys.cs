@@ -11,6 +11,10 @@ internal static class AuditKeys
         Flag("audit.enable", "false", (c, v) => c with { Audit = c.Audit with { Enabled = v } })
             .From(FileOrFlag).Guard().IfEmpty(EmptyValue.False)
             .Means("Write an audit log."),
+        Flag("audit.superusers", "false", (c, v) => c with { Audit = c.Audit with { EnabledForSuperusers = v } })
+            .From(QuollOnly).Guard().IfEmpty(EmptyValue.False)
+            .Means("Write an audit log of only the changes of superusers and the commands of operators. "
+                + "With `audit.enable`, the log still has the changes of all clients."),
         FilePath("audit.file", (c, v) => c with { Audit = c.Audit with { File = v } })
             .From(QuollOnly)
             .Means(

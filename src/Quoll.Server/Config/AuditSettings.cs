@@ -1,9 +1,22 @@
+using Quoll.Core.Requests;
+
 namespace Quoll.Server.Config;
 
 /// <summary>A server's settings for the audit log.</summary>
 internal sealed record AuditSettings
 {
     public bool Enabled { get; init; }
+
+    public bool EnabledForSuperusers { get; init; }
+
+    public AuditScope Scope => this switch
+    {
+        { Enabled: true } => AuditScope.All,
+        { EnabledForSuperusers: true } => AuditScope.Superusers,
+        _ => AuditScope.None,
+    };
+
+    public bool IsWritten => Scope != AuditScope.None;
 
     /// <summary>The absolute path of the log; null for <c>audit.log</c> in the data directory.</summary>
     public string? File { get; init; }

@@ -34,7 +34,7 @@ internal static class PeerSettings
         FollowersServeObservers = config.Quorum.ObserverMasterPort > 0,
         MaxTxn = config.Limits.MaxTxn,
         AcceptsCertificates = config.Tls.ForClients,
-        Audits = config.Audit.Enabled,
+        Audits = config.Audit.Scope,
         EnforcedAuthSchemes = config.Auth.Enforced ? config.Auth.EnforcedSchemes : [],
         Sasl = config.Sasl.ToOptions(RandomNumberGenerator.GetBytes(32)),
     };

@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Security.Authentication;
+using Quoll.Core.Access;
 using Quoll.Protocol.Platform;
 using static Quoll.Server.Config.ApacheSource;
 using static Quoll.Server.Config.KeyKinds;
@@ -54,7 +55,16 @@ internal static class TlsKeys
         Text("X509AuthenticationProvider.superUser", null, "the subject of a certificate, as in CN=admin,O=Example", (c, v) =>
             v.Contains('=', StringComparison.Ordinal) ? c with { Peer = c.Peer with { SuperSubject = v } } : null)
             .From(FileOrFlag).Protective().IfEmpty(EmptyValue.Unset).Reloads()
-            .Means("The subject of the certificate whose owner has all permissions, written as `whoami` shows it."),
+            .Means("The subject of the certificate whose owner has all permissions, written as `whoami` shows it. "
+                + @"In `zoo.cfg`, double each backslash, as in `CN=admin,O=Shop\\, Inc.`"),
+        Text("superCertificatePrefix", null, "letters, digits, - or _ that end with -, as in superuser-", (c, v) =>
+            v is [.. var word, '-'] && AccessControl.IsPlainName(word)
+                ? c with { Peer = c.Peer with { SuperPrefix = v } }
+                : null)
+            .From(QuollOnly).Protective().IfEmpty(EmptyValue.Unset).Reloads()
+            .Means("A word that ends with `-`, such as `superuser-`. A certificate has all permissions if its whole "
+                + "subject is `CN=`, this prefix, and one or more ASCII letters, digits, `-` or `_`. Case counts. "
+                + "Do not set it if other people can get such a name from a CA that the server trusts."),
         FilePath("revokedCertificatesFile", (c, v) => c with { Tls = c.Tls with { RevokedFile = v } })
             .From(QuollOnly).Guard().Reloads()
             .Means("A file of subjects and times. The client ports and HTTPS reject a certificate that has a listed "

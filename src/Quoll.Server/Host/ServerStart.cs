@@ -133,7 +133,7 @@ internal sealed class ServerStart(ServerConfig config, ILoggerFactory loggers, P
     private void OpenAudit()
     {
         var refusals = _context.Refusals;
-        if (!config.Audit.Enabled)
+        if (!config.Audit.IsWritten)
             return;
         refusals.Audit ??= Own(new AuditLog(config.Audit, config.Storage.DataDir, _context.Logger, OnCapacityChanged));
 

@@ -74,7 +74,7 @@ internal sealed class StartChecks(ServerConfig config, ILogger logger)
         var current = WithCurrentMembers;
         var cache = ReplayCache.ForTrial(config.Storage.DataDir);
         KerberosAcceptor.TryOut(config.Sasl, cache, logger);
-        if (config.Audit.Enabled)
+        if (config.Audit.IsWritten)
             AuditLog.CheckFile(config.Audit, config.Storage);
         if (!current.Quorum.HasOthers)
             return new PortPlan(current, logger).For(null);
@@ -103,7 +103,7 @@ internal sealed class StartChecks(ServerConfig config, ILogger logger)
         var snapshots = DataFiles.Snapshots(Files.Disk, Files.Snapshots);
         var history = logs.Concat(snapshots.TakeLast(1)).Select(file => file.Path).ToList();
         var locks = _directories.Select(directory => Path.Combine(directory, DataDirectory.LockName)).ToList();
-        string[] audit = config.Audit.Enabled ? [AuditLog.PathOf(config.Audit, config.Storage.DataDir)] : [];
+        string[] audit = config.Audit.IsWritten ? [AuditLog.PathOf(config.Audit, config.Storage.DataDir)] : [];
         foreach (var entry in locks.Concat([Files.Snapshots, Files.Logs, .. audit]).Distinct())
             WarnOfRootsFile(entry, history.Where(file => Path.GetDirectoryName(file) == entry));
         var obstacles = new[] { Files.Snapshots, Files.Logs }.Select(WriteAccess.ObstacleToDirectory)

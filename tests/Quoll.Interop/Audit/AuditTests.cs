@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
+using Quoll.Interop.Admin;
 using Quoll.Interop.Servers;
+using Quoll.Interop.Shell;
 using Quoll.Protocol;
 
 namespace Quoll.Interop.Audit;
@@ -64,6 +66,34 @@ public sealed partial class AuditTests : IDisposable
         await read;
     }
 
+    [Theory]
+    [InlineData("audit.superusers", "create:success"), InlineData("audit.enable", "create:success create:success")]
+    [Keys("audit.superusers")]
+    public async Task Each_log_has_the_admin_commands_that_were_permitted_and_posted(string key, string changes)
+    {
+        var (port, login) = (LoopbackPorts.Free(), $"super:{ServerProcess.SuperPassword}");
+        await using var server = await ServerProcess.StartAsync(
+            ServerKind.Quoll, $"{key}=true", $"audit.file={AuditFile}", "admin.enableServer=true",
+            $"admin.serverPort={port}");
+        var shell = new QuollShell(server.Address);
+        await shell.DoAsync("create", "/by-application");
+        await shell.DoAsync("create", "/by-superuser", "--auth", $"digest:{login}");
+        using var web = new WebCaller(port);
+
+        Assert.Equal(403, await web.StatusAsync("/commands/snapshot", "digest ann:hers"));
+        Assert.Equal(405, await web.StatusAsync("/commands/shed", $"digest {login}"));
+        Assert.Equal(405, await web.StatusAsync("/commands/restore", $"digest {login}"));
+        await web.AskAsync("/commands/shed", $"digest {login}", "POST", """{"percentage":0}""");
+        await web.AskAsync("/commands/snapshot", $"digest {login}");
+        await web.AskAsync("/commands/restore", $"digest {login}", "POST", "not a snapshot");
+        await server.StopAsync();
+
+        var log = await File.ReadAllTextAsync(AuditFile, TestContext.Current.CancellationToken);
+        var found = ClientsOperation().Matches(log).Select(line => $"{line.Groups[1]}:{line.Groups[2]}");
+        Assert.Equal($"{changes} shed:invoked snapshot:invoked restore:invoked", string.Join(' ', found));
+        Assert.Matches(@"super.*\tznode=/by-superuser\t", log);
+    }
+
     public void Dispose() => _home.Dispose();
 
     private static async Task ReadAllAsync(FileStream pipe, int records)
@@ -117,6 +147,9 @@ public sealed partial class AuditTests : IDisposable
 
     [GeneratedRegex(@"^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3} ")]
     private static partial Regex Time();
+
+    [GeneratedRegex(@"\tip=.*\toperation=(\w+).*\tresult=(\w+)")]
+    private static partial Regex ClientsOperation();
 
     [GeneratedRegex(@"session=0x[0-9a-f]+\t")]
     private static partial Regex SessionId();

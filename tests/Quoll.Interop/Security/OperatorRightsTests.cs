@@ -6,6 +6,7 @@ using Quoll.Interop.Ensembles;
 using Quoll.Interop.Packages;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Security;
 
@@ -17,6 +18,10 @@ namespace Quoll.Interop.Security;
 public sealed class OperatorRightsTests
 {
     private const string Closed = "secret, and `/` closed";
+    private const string Reconfig = "`quoll reconfig`, if enabled";
+    private const string Prefix = "superCertificatePrefix=superuser-";
+
+    private static readonly string[] RemoveStranger = ["reconfig", "-remove", "9", "--yes"];
 
     private static readonly (string Name, Func<Site, User, Task<bool>> Try)[] Actions =
     [
@@ -26,8 +31,7 @@ public sealed class OperatorRightsTests
         ("`quoll leader`", async (site, user) =>
             await RunAsync(site, user, "superuser", "leader", $"{(await site.LeaderAsync() % 3) + 1}", "--yes")),
         ("`quoll balance`", BalanceAsync),
-        ("`quoll reconfig`, if enabled", (site, user) =>
-            RunAsync(site, user, "superuser|permission|reconfigEnabled", "reconfig", "-remove", "9", "--yes")),
+        (Reconfig, (site, user) => RunAsync(site, user, "superuser|permission|reconfigEnabled", RemoveStranger)),
         ("admin command `snapshot`", (_, user) => AskAsync(user, "GET", "/commands/snapshot", 200)),
 
         // A member of an ensemble refuses the upload only after it has admitted the caller.
@@ -73,51 +77,99 @@ public sealed class OperatorRightsTests
     {
         await using var ensemble = new InitEnsemble();
         await ensemble.StartAsync("app");
-        var (app, admin) = (As("app"), As("admin"));
-        using WebCaller asApp = app.Web, asAdmin = admin.Web;
-        var site = new Site(ensemble.Addresses, ensemble.OptionsOf("app") with
-        {
-            ConnectionString = ensemble.Servers[0].Address,
-        })
-        {
-            LeaderAsync = async () => Array.IndexOf(ensemble.Servers, await ensemble.LeaderAsync()) + 1,
-        };
 
-        await AssertColumnAsync("files of `quoll init`", site, app, admin);
+        await AssertColumnOfInitAsync(ensemble, "app", "admin");
+    }
 
-        User As(string name)
+    [Fact]
+    [Keys("superCertificatePrefix", "audit.superusers")]
+    public async Task A_colleague_may_act_under_her_own_name_until_she_is_locked_out()
+    {
+        await using var ensemble = new InitEnsemble();
+        await ensemble.StartAsync("app", Prefix, "audit.superusers=true");
+        await ensemble.RunAsync("quoll init prod --clients superuser-ann,superuser-bob,superuser_eve");
+
+        await AssertColumnOfInitAsync(ensemble, "superuser_eve", "superuser-ann");
+
+        string[] expected = ["endSession", "handOver", "restore", "shed", "snapshot"];
+        await Deadline.UntilAsync(
+            TimeSpan.FromMinutes(1), "her commands in the audit logs",
+            () => Task.FromResult(!expected.Except(OperationsOf("CN=superuser-ann")).Any()), Logs);
+        Assert.Empty(OperationsOf("CN=superuser_eve"));
+        await ensemble.RunAsync("cp -r prod/clients/superuser-ann prod/clients/old-ann\n"
+            + "quoll init prod --revoke superuser-ann");
+        foreach (var server in ensemble.Servers)
         {
-            var (folder, host) = (ensemble.FolderOf(name), $"{ensemble.Servers[0].Place.Address}");
-            var web = new WebCaller(ensemble.ConsolePort, $"{folder}/ca.pem", $"{folder}/client.pem", host);
-            return new(["--client-configuration", $"{folder}/client.cfg"], web, "x509");
+            await ensemble.RunAsync($"quoll reload {server.ConfigFile}");
+            await ensemble.RunAsAsync("superuser-bob", $"quoll ls /app --server {server.Address}");
+            await ensemble.RunAsAsync("old-ann", $"! quoll health --ready --server {server.Address}");
+        }
+
+        string Logs() =>
+            string.Concat(ensemble.Servers.Select(each => File.ReadAllText($"{each.DataDirectory}/audit.log")));
+
+        IEnumerable<string> OperationsOf(string user) =>
+            Regex.Matches(Logs(), $@"{user}\b.*\toperation=(\w+)").Select(line => line.Groups[1].Value);
+    }
+
+    [Fact]
+    [Keys("superCertificatePrefix")]
+    public async Task A_certificate_that_only_resembles_that_of_a_colleague_gets_no_rights()
+    {
+        await using var site = new TlsSite();
+        await site.StartAsync(_ => [Prefix]);
+        await using var owner = await site.ConnectAsync(1, "billing");
+        var closed = new CreateOptions { Acl = [new(Permissions.All, "x509", "CN=billing")] };
+        await owner.CreateAsync("/closed", "", closed, Stop);
+        string[] subjects =
+        [
+            "CN=superuser-ann", "CN=superuser-", "CN=superuser", "CN=superuser_ann", "CN=Superuser-ann",
+            "CN=no-superuser-ann", "OU=superuser-ann", "CN=superuser-ann, O=Shop", "O=Shop, CN=superuser-ann",
+            "CN=app, CN=superuser-ann", "CN=superuser-ann, CN=app", "CN=superuser-ann.example.com",
+            "CN=\"superuser-ann \"", "CN=\" superuser-ann\"", "CN=superuser-\u0430nn", "O=\"x,CN=superuser-ann\"",
+        ];
+
+        foreach (var subject in subjects)
+        {
+            var key = site.Authority.Issue(subject, []);
+            using var web = new WebCaller(site.ConsolePort, site.Trust, key, TlsSite.Hosts[0]);
+            var options = new ZooKeeperClientOptions
+            {
+                ConnectionString = site.Servers[0].Address,
+                Tls = site.Authority.Trusted(key),
+                SessionTimeout = Timeouts.Session,
+            };
+            await using var client = await ZooKeeperClient.ConnectAsync(options, Stop);
+            var refusal = await Record.ExceptionAsync(() => client.GetAsync("/closed", Stop).AsTask());
+            var status = await web.StatusAsync("/api/v1/znodes/closed");
+
+            Assert.Equal(
+                subject == subjects[0] ? (subject, null, 200) : (subject, typeof(NoAuthException), 403),
+                (subject, refusal?.GetType(), status));
         }
     }
 
     [Fact]
-    public async Task The_manual_says_whom_a_server_with_mutual_TLS_tells_its_sessions()
+    public async Task With_mutual_TLS_an_application_sees_sessions_through_the_API_but_cannot_pose_as_a_server()
     {
         await using var site = new TlsSite();
         var shared = site.Authority.Issue("CN=quoll", TlsSite.Hosts);
         await site.StartAsync(_ => [$"ssl.keyStore.location={shared}"]);
         var asked = new ViewCaller(site, asked: 2);
         var claim = $"clients?{ViewCaller.Superuser}";
-        (string Name, Func<Task<string>> Ask)[] callers =
-        [
-            ("a member that proves the session secret", () => asked.AskAsync(ViewCaller.Sign(claim, 2), shared)),
-            ("an application on a member's machine", () => asked.AskAsync(claim, site.KeyOf("app"), TlsSite.Hosts[0])),
-            ("an application that is named like a member", () => asked.AskAsync(
-                claim, site.Authority.Issue($"CN={TlsSite.Hosts[0]}", TlsSite.Hosts), TlsSite.Hosts[0])),
-            ("an application that shares the servers' certificate", () =>
-                asked.AskAsync(claim, shared, TlsSite.Hosts[0])),
-        ];
+        string[] keys = [site.KeyOf("app"), site.Authority.Issue($"CN={TlsSite.Hosts[0]}", TlsSite.Hosts), shared];
+        await using var billing = await site.ConnectAsync(2, "billing");
 
-        var page = await File.ReadAllTextAsync($"{PackagingScript.Source}/docs/operate/security.md", Stop);
-        foreach (var (name, ask) in callers)
+        var toMember = await asked.AskAsync(ViewCaller.Sign(claim, 2), shared);
+        Assert.StartsWith("{\"total\"", toMember, StringComparison.Ordinal);
+        foreach (var key in keys)
         {
-            var answer = await ask();
-            Assert.Matches("^({\"total\"|its admin port is HTTPS-only)", answer);
-            Assert.Contains($"| {name} | {(answer is ['{', ..] ? "yes" : "no")} |", page, StringComparison.Ordinal);
+            var answer = await asked.AskAsync(claim, key, TlsSite.Hosts[0]);
+            Assert.StartsWith("its admin port is HTTPS-only", answer, StringComparison.Ordinal);
         }
+
+        await site.UntilAsync("sessions", list => $"{list}".Contains("CN=billing", StringComparison.Ordinal), "app");
+        await site.UntilAsync("ensemble", all => $"{all}".Contains("tickTime", StringComparison.Ordinal), "app");
     }
 
     [Theory]
@@ -135,6 +187,28 @@ public sealed class OperatorRightsTests
         Assert.Equal(warns, printed.Contains("Anybody may change the ACL of /", StringComparison.Ordinal));
     }
 
+    private static async Task AssertColumnOfInitAsync(InitEnsemble ensemble, string clientName, string superuserName)
+    {
+        var (client, superuser) = (As(clientName), As(superuserName));
+        using WebCaller asClient = client.Web, asSuperuser = superuser.Web;
+        var site = new Site(ensemble.Addresses, ensemble.OptionsOf("app") with
+        {
+            ConnectionString = ensemble.Servers[0].Address,
+        })
+        {
+            LeaderAsync = async () => Array.IndexOf(ensemble.Servers, await ensemble.LeaderAsync()) + 1,
+        };
+
+        await AssertColumnAsync("files of `quoll init`", site, client, superuser);
+
+        User As(string name)
+        {
+            var (folder, host) = (ensemble.FolderOf(name), $"{ensemble.Servers[0].Place.Address}");
+            var web = new WebCaller(ensemble.ConsolePort, $"{folder}/ca.pem", $"{folder}/client.pem", host);
+            return new(["--client-configuration", $"{folder}/client.cfg"], web, "x509");
+        }
+    }
+
     private static async Task AssertColumnAsync(string column, Site site, User client, User superuser)
     {
         foreach (var path in (string[])["/", "/zookeeper", "/zookeeper/config"])
@@ -143,7 +217,8 @@ public sealed class OperatorRightsTests
         foreach (var (name, attempt) in Actions)
         {
             var who = await attempt(site, client) ? "any client" : await attempt(site, superuser) ? "superuser" : null;
-            found.Add($"{name}: {who ?? "nobody"}");
+            who ??= name == Reconfig && await IsReconfigOffAsync(site, superuser) ? "off" : "nobody";
+            found.Add($"{name}: {who}");
             await site.LeaderAsync();
         }
 
@@ -152,6 +227,12 @@ public sealed class OperatorRightsTests
             .Select(row => row.Split('|', StringSplitOptions.TrimEntries)).ToList();
         var place = Array.IndexOf(rows[0], column);
         Assert.Equal(string.Join('\n', rows.Skip(2).Select(row => $"{row[1]}: {row[place]}")), string.Join('\n', found));
+    }
+
+    private static async Task<bool> IsReconfigOffAsync(Site site, User user)
+    {
+        var (_, printed) = await site.Shell.RunAsync([.. RemoveStranger, .. user.Options]);
+        return printed.Any(line => line.Contains("reconfigEnabled", StringComparison.Ordinal));
     }
 
     private static async Task<bool> RunAsync(Site site, User user, string refusal, params string[] command)

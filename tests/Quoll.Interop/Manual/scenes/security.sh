@@ -36,8 +36,53 @@ scene_security() {
   sample security app.keytab > client.jaas
   quoll serve --set java.security.auth.login.config=jaas.conf --set clientPortAddress=zk1 \
     --set authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider &
+  local kerberos_server=$!
   serves zk1
   kinit alice <<< secret
   run '--auth kerberos' | shows alice@EXAMPLE.COM
   run client.jaas | shows app@EXAMPLE.COM
+  kill "$kerberos_server"
+  wait "$kerberos_server"
+
+  give_each_colleague_a_certificate
+}
+
+give_each_colleague_a_certificate() {
+  local host
+  init_ensemble
+
+  # The machines share /var/log, but each server needs its own audit log.
+  for host in zk1 zk2 zk3; do ssh $host mount --mkdir --types tmpfs tmpfs /var/log/quoll; done
+  paste_twice
+  run superCertificatePrefix
+  for host in zk1 zk2 zk3; do ssh $host cmp "$PWD/prod/servers/$host/zoo.cfg" /etc/quoll/zoo.cfg; done
+  [ "$(grep -Ec '^(superCertificatePrefix|audit\.)' /etc/quoll/zoo.cfg)" = 3 ]
+  run '--clients superuser-ann'
+  for host in zk1 zk2 zk3; do
+    eventually ssh $host grep 'CN=superuser-ann.*znode=/check.*success' /var/log/quoll/audit.log
+  done
+
+  quoll init prod --clients superuser-anna
+  as_client app quoll create /app/config hello --server zk2:2281
+  as_client superuser-ann quoll delete /app/config --server zk2:2281 --auth digest:CN=superuser-anna:x
+  eventually ssh zk2 grep operation=delete /var/log/quoll/audit.log
+  ssh zk2 gzip /var/log/quoll/audit.log
+  lock_out_ann
+  run zcat
+  [ "$(for host in zk1 zk2 zk3; do ssh $host zcat -rf /var/log/quoll; done | grep -Ec 'CN=(app|superuser-anna)')" = 0 ]
+}
+
+lock_out_ann() {
+  local host status
+  run '--revoke superuser-ann'
+  run_from operate/tls 'install.sh --renew'
+  quoll init prod
+  [ ! -e prod/clients/superuser-ann ]
+  grep -x clients=app,superuser-anna prod/init.cfg
+  for host in zk1 zk2 zk3; do
+    eventually fails quoll health --ready --server $host:2281 --client-configuration old-ann/client.cfg
+    as_client superuser-anna quoll ls /app --server $host:2281
+  done
+  quoll whoami --client-configuration old-ann/client.cfg --timeout 2s || status=$?
+  [ "$status" = 6 ]
 }

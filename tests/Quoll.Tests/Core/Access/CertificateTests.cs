@@ -53,6 +53,52 @@ public sealed class CertificateTests
         Assert.Equal(ErrorCode.NoAuth, driver.Connect(subject: "CN=bob").ErrorOf(Ask.GetData("/closed")));
     }
 
+    [Theory]
+    [InlineData("CN=superuser-ann", true), InlineData("CN=superuser-Ann_Lee-2", true)]
+    [InlineData("CN=superuser-", false), InlineData("CN=superuser", false), InlineData("CN=superuser_ann", false)]
+    [InlineData("CN=Superuser-ann", false), InlineData("cn=superuser-ann", false), InlineData("superuser-ann", false)]
+    [InlineData("CN=no-superuser-ann", false), InlineData("OU=superuser-ann", false)]
+    [InlineData("CN=superuser-ann,O=Shop", false), InlineData("O=Shop,CN=superuser-ann", false)]
+    [InlineData("CN=superuser-ann+O=Shop", false), InlineData("CN=superuser-ann.example.com", false)]
+    [InlineData("CN=superuser-ann lee", false), InlineData("CN=superuser-ann\n", false)]
+    [InlineData("CN=superuser-\u0430nn", false), InlineData("CN=superuser-*", false)]
+    public void The_prefix_makes_a_superuser_of_only_a_plain_common_name(string subject, bool isSuperuser)
+    {
+        var driver = new PeerDriver(new PeerOptions { AcceptsCertificates = true, SuperPrefix = "superuser-" });
+        driver.Connect().Do(Ask.Create("/closed", "", CreateMode.Persistent, Alices));
+
+        var error = driver.Connect(subject: subject).ErrorOf(Ask.GetData("/closed"));
+
+        Assert.Equal(isSuperuser ? ErrorCode.Ok : ErrorCode.NoAuth, error);
+    }
+
+    [Fact]
+    public void The_prefix_applies_to_no_other_kind_of_name()
+    {
+        var access = new AccessControl(new PeerOptions { SuperPrefix = "superuser-" });
+        ProvedIdentity[] named =
+        [
+            .. access.WithSaslUser("CN=superuser-ann", []),
+            .. access.Authenticate("digest", new("CN=superuser-ann:x"u8), [])!,
+        ];
+
+        Assert.Equal(["sasl", "digest"], named.Select(identity => identity.Scheme));
+    }
+
+    [Fact]
+    public void A_reload_without_the_prefix_closes_the_connections_of_only_its_superusers()
+    {
+        var options = new PeerOptions { AcceptsCertificates = true, SuperSubject = "CN=admin" };
+        var driver = new PeerDriver(options with { SuperPrefix = "superuser-" });
+        string[] subjects = ["CN=superuser-ann", "CN=admin", "CN=app"];
+        var clients = Array.ConvertAll(subjects, subject => driver.Connect(subject: subject));
+
+        driver.Peer.ChangeOptions(options);
+
+        driver.Collect();
+        Assert.Equal([true, false, false], clients.Select(client => client.IsClosed));
+    }
+
     [Fact]
     public void Without_TLS_the_scheme_is_unknown()
     {

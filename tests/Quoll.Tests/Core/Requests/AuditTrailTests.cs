@@ -2,6 +2,7 @@ using System.Text;
 using Quoll.Core;
 using Quoll.Core.Requests;
 using Quoll.Protocol;
+using Quoll.Protocol.Records;
 using Quoll.Tests.Core.Zab;
 
 namespace Quoll.Tests.Core.Requests;
@@ -9,7 +10,7 @@ namespace Quoll.Tests.Core.Requests;
 /// <summary>What the peer hands to its host for the audit log.</summary>
 public sealed class AuditTrailTests
 {
-    private static readonly PeerOptions Audits = new() { Audits = true };
+    private static readonly PeerOptions Audits = new() { Audits = AuditScope.All };
     private readonly PeerDriver _driver = new(Audits);
     private readonly TestClient _client;
 
@@ -82,7 +83,7 @@ public sealed class AuditTrailTests
         applier.Apply(txn);
         var records = new List<AuditRecord>();
 
-        new AuditTrail(records).OnApplied(
+        new AuditTrail(records, AuditScope.All).OnApplied(
             new AuditedRequest(new AuditRecord(OpCode.Multi, 1), [CreateMode.Persistent]), null, applier, txn);
 
         Assert.Equal(["Create /a Ok", "Create /b Ok"], Records(records));
@@ -123,6 +124,39 @@ public sealed class AuditTrailTests
     }
 
     [Fact]
+    public void The_log_of_superusers_omits_the_changes_of_other_clients_and_the_ends_of_ephemeral_znodes()
+    {
+        var driver = new PeerDriver(WithSuperuser(AuditScope.Superusers));
+        var (admin, app) = (driver.Connect(subject: "CN=admin"), driver.Connect(subject: "CN=app"));
+
+        foreach (var (client, path) in new[] { (app, "/app"), (admin, "/admin") })
+        {
+            client.Do(Ask.Create(path, mode: CreateMode.Ephemeral));
+            client.Do(Ask.GetData(path));
+            client.Call(Ask.Delete($"{path}/none"));
+            client.Do(Ask.Close);
+        }
+
+        Assert.Equal(["Create /admin Ok", "Delete /admin/none NoNode"], Records(driver.Audited));
+    }
+
+    [Theory]
+    [InlineData(nameof(AuditScope.None), false)]
+    [InlineData(nameof(AuditScope.Superusers), true), InlineData(nameof(AuditScope.All), true)]
+    public void Each_log_has_the_commands_of_operators_that_the_server_has_accepted(string scope, bool isRecorded)
+    {
+        var driver = new PeerDriver(WithSuperuser(Enum.Parse<AuditScope>(scope)));
+        var (admin, app) = (driver.Connect(subject: "CN=admin"), driver.Connect(subject: "CN=app"));
+
+        Assert.Equal(ErrorCode.NoAuth, app.ErrorOf(Maintain(MaintenanceAction.Shed, 0)));
+        Assert.Equal(ErrorCode.BadArguments, admin.ErrorOf(Maintain(MaintenanceAction.Shed, -1)));
+        admin.Do(Maintain(MaintenanceAction.HandOver, 2));   // refused, because the server is standalone
+        admin.Do(Maintain(MaintenanceAction.Shed, 0));
+
+        Assert.Equal(isRecorded ? ["shed"] : [], driver.Audited.Select(record => record.Command));
+    }
+
+    [Fact]
     public void A_replay_of_the_log_records_nothing()
     {
         _client.Do(Ask.Create("/a", mode: CreateMode.Ephemeral));
@@ -137,7 +171,8 @@ public sealed class AuditTrailTests
     [Fact]
     public void The_clients_server_records_a_change_and_every_server_the_end_of_an_ephemeral_znode()
     {
-        using var ensemble = new SteppedEnsemble(SteppedServer.Config(3), options => options with { Audits = true });
+        using var ensemble = new SteppedEnsemble(
+            SteppedServer.Config(3), options => options with { Audits = AuditScope.All });
         ensemble.Run();
         var client = ensemble.Client(1);
 
@@ -164,6 +199,12 @@ public sealed class AuditTrailTests
         _driver.Peer.OnAuditCapacity(true);
         Assert.True(_driver.Peer.Accepts(_client.Connection));
     }
+
+    private static PeerOptions WithSuperuser(AuditScope scope) =>
+        new() { Audits = scope, AcceptsCertificates = true, SuperSubject = "CN=admin" };
+
+    private static Ask Maintain(MaintenanceAction action, long argument) =>
+        new(OpCode.Maintain, new Bytes().Int((int)action).Long(argument).ToArray());
 
     private string[] Records() => Records(_driver.Audited);
 

@@ -1,5 +1,6 @@
 using System.Text;
 using Quoll.Core;
+using Quoll.Core.Requests;
 using Quoll.Protocol;
 
 namespace Quoll.Tests.Core.Requests;
@@ -8,7 +9,8 @@ namespace Quoll.Tests.Core.Requests;
 public sealed class ExtensionTests : IDisposable
 {
     private const string Flags = "/keeper/feature_flags";
-    private static readonly PeerOptions On = new() { ClickHouseExtensions = true, Audits = true, EnforceQuota = true };
+    private static readonly PeerOptions On =
+        new() { ClickHouseExtensions = true, Audits = AuditScope.All, EnforceQuota = true };
     private PeerDriver _server = null!;
     private TestClient _client = null!;
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Quoll.Core.Access;
 using Quoll.Core.Requests;
 using Quoll.Protocol;
 using Quoll.Server.Audit;
@@ -77,6 +78,23 @@ public sealed class AuditLogTests : ILogger, IDisposable
         Assert.Equal(2, _lines.Count);
         Assert.Contains("lacks 1 entries", _lines[0], StringComparison.Ordinal);
         Assert.Contains("can't write the audit log /dev/full: No space left on device", _lines[1], StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false, "x509", "ann"), InlineData(false, "sasl", "ann"), InlineData(false, "digest", "ann,bob")]
+    [InlineData(true, "x509", "ann,bob")]
+    public void The_log_of_superusers_omits_digest_names_beside_a_proved_one(bool isFull, string scheme, string users)
+    {
+        ProvedIdentity[] identities = [new(scheme, "ann"), new("super", ""), new("digest", "bob:hash")];
+        using (var log = Open(new AuditSettings { Enabled = isFull, EnabledForSuperusers = true }))
+        {
+            log.StopTimeout = TimeSpan.FromMinutes(2);
+            log.Take([AuditTrail.Invoked("handOver", 1, "10.0.0.7", identities)]);
+        }
+
+        var fields = Assert.Single(File.ReadAllLines(DefaultFile)).Split('\t');
+        Assert.Equal(users.Split(','), fields[1]["user=".Length..].Split(',').Order());
+        Assert.Equal(["ip=10.0.0.7", "operation=handOver", "result=invoked"], fields[2..]);
     }
 
     [Fact]

@@ -11,7 +11,7 @@ public sealed class ReloadPlanTests : ConfigScratch
     public void A_merge_takes_the_effect_of_a_key_exactly_if_the_key_is_reloadable()
     {
         var running = Good();
-        string[] values = ["7777", "true", "log", "Debug", "a:AAAA", "CN=a", "/a"];
+        string[] values = ["7777", "true", "log", "Debug", "a:AAAA", "CN=a", "/a", "a-"];
         foreach (var key in SupportedKeys.All)
         {
             var next = values.Select(value => key.Apply(running, value)).FirstOrDefault(config => config is not null);
