@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""Records the results of a release's transcripts, or checks that a later build still gives them. Needs root."""
+"""Checks that a build gives the results in the transcripts. "record" first fills in those of new steps. Needs root."""
 
 import argparse
 import os
@@ -16,6 +16,8 @@ from pathlib import Path
 import transcript
 
 HERE = Path(__file__).resolve().parent
+TRANSCRIPTS = HERE / "transcripts"
+NOT_RECORDED = ["[not recorded]"]
 REASONS = ("corrected: ", "security: ", "conflict: ")
 
 # Each transcript has its own ports and file system, and its servers end with it, or with this program.
@@ -72,11 +74,22 @@ def play(file: Path, environment: dict[str, str]) -> list[Run]:
 
 
 def record(file: Path, runs: list[Run]) -> None:
+    """Writes the results of the new steps. Those of the other steps stay, because earlier releases gave them."""
     for run in runs:
-        run.step.result = run.result
-        if run.result and run.result[-1].startswith("[exit "):
-            print(f"{file.name}: {run.step.command} {run.result[-1]}\n  {run.printed.strip()}")
+        if run.step.result == NOT_RECORDED:
+            run.step.result = run.result
+            if run.result and run.result[-1].startswith("[exit "):
+                print(f"{file.name}: {run.step.command} {run.result[-1]}\n  {run.printed.strip()}")
     transcript.write(file, [run.step for run in runs])
+
+
+def print_additions(file: Path, runs: list[Run]) -> None:
+    """Prints the fields, metrics and options that the commands now have, and that no step checks."""
+    checked = {fact for run in runs for fact in transcript.facts(run.step.mode, run.step.result)}
+    for run in runs:
+        additions = [fact for fact in transcript.facts(run.step.mode, run.result) if fact not in checked]
+        if additions:
+            print(f"{file.name}: {run.step.command}", *additions, sep="\n  not checked: ")
 
 
 def check(played: dict[Path, list[Run]], exemptions: list[Exemption]) -> list[str]:
@@ -98,14 +111,16 @@ def check(played: dict[Path, list[Run]], exemptions: list[Exemption]) -> list[st
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("action", choices=["record", "check"])
-    parser.add_argument("release", type=Path, help="the folder with the transcripts")
+    parser.add_argument("release", type=Path, help="the last release's folder, with its libraries")
     parser.add_argument("program", type=Path, help="the program quoll")
     parser.add_argument("libraries", type=Path, help="a folder with Quoll.Extensions.dll and what it depends on")
     parser.add_argument("scripts", type=Path, help="the folder with zkCli.sh")
     arguments = parser.parse_args()
-    files = sorted(arguments.release.glob("*.transcript"))
+    files = sorted(TRANSCRIPTS.glob("*.transcript"))
     if not files:
-        parser.error(f"{arguments.release} has no transcripts")
+        parser.error(f"{TRANSCRIPTS} has no transcripts")
+    if not (arguments.release / "Quoll.Extensions.dll").exists():
+        parser.error(f"{arguments.release} has no Quoll.Extensions.dll; name the last release's folder")
     if (dotnet := shutil.which("dotnet")) is None:
         parser.error("dotnet is not on the PATH")
 
@@ -122,8 +137,8 @@ def main() -> int:
     if arguments.action == "record":
         for file, runs in played.items():
             record(file, runs)
-        return 0
-    failures = check(played, read_exemptions(arguments.release / "exceptions.txt"))
+            print_additions(file, runs)
+    failures = check(played, read_exemptions(TRANSCRIPTS / "exceptions.txt"))
     print(*failures, f"{sum(map(len, played.values()))} commands, {len(failures)} failures", sep="\n")
     return 1 if failures else 0
 

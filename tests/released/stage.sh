@@ -107,7 +107,7 @@ certificate() {
     -addext "subjectAltName=$2" -keyout "$1.key" -out "$1.crt" "${@:3}" && cat "$1.key" "$1.crt" > "$1.pem"
 }
 
-# Compiles SettingsHost.cs against the release's API, and puts the libraries under test beside it. Calling the
+# Compiles SettingsHost.cs against the last release's API, and puts the libraries under test beside it. Calling the
 # compiler directly needs no package restore, for which there is no network here.
 build_host() {
   local compiler version references

@@ -1,6 +1,6 @@
 #!/bin/bash
 # The files that a release stores. Both commands need a network of their own, in which the default ports are free.
-#   stored.sh write PROGRAM ARCHIVE APPLICATION   lets the release's programs write each kind of file that they know
+#   stored.sh write PROGRAM ARCHIVE APPLICATION   lets a new release's programs write each kind of file
 #   stored.sh check PROGRAM ARCHIVE APPLICATION   checks that later programs read in them what the release has read
 # APPLICATION is the program of tests/Quoll.EmbeddedHost, from the same build as PROGRAM.
 set -euo pipefail
@@ -329,28 +329,55 @@ check_paused_job() {
   crash
 }
 
+# The run kills its instance, so the record keeps a run in progress whose deadline passes.
+write_job_deadline() {
+  start deadline
+  # shellcheck disable=SC2016
+  "$quoll" cron /job --schedule @every_second --run-timeout 10s -- sh -c 'kill -9 $PPID' 2>> log &
+  wait $! || [ $? -eq 137 ]
+  await job_has noCopies
+  await job_has overdue
+  # The next scheduled time would make the job overdue, too.
+  ask get /job/record | sed 's/"next":"[^"]*"/"next":"2200-01-01T00:00:00Z"/' > deadline.json
+  ask set /job/record < deadline.json
+  grep '"outcome":"running"' deadline.json | grep '"deadline":"'
+  crash
+}
+
+# Only the released deadline makes the job overdue. The alert ends when a leader has settled the run.
+check_job_deadline() {
+  start deadline
+  job_status | job_fields | sort | diff <(job_fields < deadline.json | sort) -
+  job_has '"alerts":["noCopies","overdue"]'
+  "$quoll" cron /job --schedule @yearly -- true 2>> log &
+  await job_has '"alerts":["interrupted"]'
+  crash
+}
+
 write() {
   start data
   fill 40
-  if "$quoll" --help | grep '^ *backup '; then ask backup backups --data zoo.cfg; fi
+  ask backup backups --data zoo.cfg
   ask multi 'set /app/ttl later' 'delete /app/item-0000000010'
-  [ ! -d backups ] || ask backup backups --data zoo.cfg
+  ask backup backups --data zoo.cfg
   ask export /app -f export.jsonl
   describe > znodes.txt
   crash
-  if [ -d backups ]; then
-    mkdir member && echo 1 > member/myid
-    start_member
-    ask reconfig -add 'server.2=127.0.0.1:2889:3889:observer;2182'
-    ask config > members.txt
-    crash
-  fi
-  if "$quoll" --help | grep '^ *rejoin '; then write_histories; fi
-  if "$quoll" --help | grep '^ *undelete '; then write_counter; write_mark; fi
-  if "$quoll" --help | grep '^ *init '; then write_init; write_killed_copies; fi
-  if "$quoll" init --help | grep -e --revoke; then write_revoked; write_embedded; fi
-  if "$quoll" --help | grep '^ *cron '; then write_job; fi
-  if "$quoll" cron --help | grep -e --pause; then write_paused_job; fi
+  mkdir member && echo 1 > member/myid
+  start_member
+  ask reconfig -add 'server.2=127.0.0.1:2889:3889:observer;2182'
+  ask config > members.txt
+  crash
+  write_histories
+  write_counter
+  write_mark
+  write_init
+  write_killed_copies
+  write_revoked
+  write_embedded
+  write_job
+  write_paused_job
+  write_job_deadline
   tar --create --gzip --numeric-owner --file="$archive" --exclude=./log --exclude='./zoo.cfg*' .
 }
 
@@ -382,6 +409,7 @@ check() {
   [ ! -d embedded ] || check_embedded
   [ ! -d job ] || check_job
   [ ! -d paused ] || check_paused_job
+  [ ! -d deadline ] || check_job_deadline
 }
 
 case $1 in

@@ -8,31 +8,28 @@ using Quoll.Interop.Servers;
 namespace Quoll.Interop.Docs;
 
 /// <summary>
-/// Compares the libraries with the last release's. Opens each release's files, and replays its transcripts.
+/// Compares the libraries with the last release's. Opens each release's files, and replays the transcripts.
 /// </summary>
 public sealed partial class CompatibilityTests
 {
     private static readonly string Releases = Path.Combine(NewUser.Root, "tests/released");
 
-    private static readonly string LastCommit =
-        RowOfRelease().Matches(File.ReadAllText(Path.Combine(NewUser.Root, "RELEASING.md")))[^1].Groups[1].Value;
-
-    public static TheoryData<string> Commits =>
-        [.. new DirectoryInfo(Releases).GetDirectories().Select(folder => folder.Name)];
-
-    public static TheoryData<string> OlderRecordedCommits =>
+    private static readonly string[] ReleasedCommits =
     [
-        .. new DirectoryInfo(Releases).GetDirectories()
-            .Where(folder => folder.Name != LastCommit && folder.GetFiles("*.transcript").Length > 0)
-            .Select(folder => folder.Name),
+        .. RowOfRelease().Matches(File.ReadAllText(Path.Combine(NewUser.Root, "RELEASING.md")))
+            .Select(row => row.Groups[1].Value),
     ];
+
+    private static readonly string LastRelease = Path.Combine(Releases, ReleasedCommits[^1]);
+
+    public static TheoryData<string> Commits => [.. ReleasedCommits];
 
     // Each release has passed this test, so the last one has the members of all.
     [Fact]
     public async Task The_libraries_are_compatible_with_sources_and_binaries_written_for_the_last_release()
     {
         var configuration = new DirectoryInfo(AppContext.BaseDirectory).Name;
-        var released = Directory.GetFiles(Path.Combine(Releases, LastCommit), "*.dll");
+        var released = Directory.GetFiles(LastRelease, "*.dll");
         Assert.NotEmpty(released);
         string[] current =
             [.. released.Select(Path.GetFileNameWithoutExtension).Select(name => $"artifacts/bin/{name}/{configuration}/{name}.dll")];
@@ -69,22 +66,13 @@ public sealed partial class CompatibilityTests
     }
 
     [Fact]
-    public Task The_commands_and_configurations_of_the_last_release_give_the_recorded_results() =>
-        ReplayAsync(LastCommit);
-
-    [Theory]
-    [MemberData(nameof(OlderRecordedCommits))]
-    public Task The_commands_and_configurations_of_a_release_give_the_recorded_results(string commit) =>
-        ReplayAsync(commit);
-
-    private static async Task ReplayAsync(string commit)
+    public async Task The_commands_and_configurations_of_all_releases_give_the_recorded_results()
     {
         Prerequisites.RequireNamespaces();
         Prerequisites.Require("curl", "openssl", "python3");
         string[] build = [ServerCommand.QuollProgram, AppContext.BaseDirectory, $"{NewUser.Root}/packaging/bin"];
 
-        var run = await PackagingScript.RunAsync(
-            new($"{Releases}/replay.py", ["check", $"{Releases}/{commit}", .. build]));
+        var run = await PackagingScript.RunAsync(new($"{Releases}/replay.py", ["check", LastRelease, .. build]));
 
         Assert.True(run.ExitCode == 0, run.Errors + run.Output);
     }
