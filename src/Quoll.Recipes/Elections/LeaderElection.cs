@@ -65,8 +65,10 @@ public sealed class LeaderElection
     /// <summary>
     /// Leads again and again: waits until this candidate leads, and runs <paramref name="lead"/> with a token that fires when leadership is
     /// lost. After a loss, the candidate joins the election again. If <paramref name="lead"/> returns while it still leads, this method
-    /// returns too. Exceptions of <paramref name="lead"/> go to the caller, except a cancellation that follows a loss. The candidate stops
-    /// leading when <paramref name="lead"/> ends. If <paramref name="lead"/> ignores its token, another candidate may lead before that.
+    /// returns too. Exceptions of <paramref name="lead"/> go to the caller, except those that a loss causes: after a
+    /// loss, a cancellation, a <see cref="LockLostException"/> or a request without a reply only ends the term. The
+    /// candidate stops leading when <paramref name="lead"/> ends. If <paramref name="lead"/> ignores its token, another
+    /// candidate may lead before that.
     /// </summary>
     /// <exception cref="OperationCanceledException">The token fired.</exception>
     public async Task RunAsync(Func<LockHandle, CancellationToken, Task> lead, CancellationToken cancellationToken = default)
@@ -89,7 +91,7 @@ public sealed class LeaderElection
                 if (!leadership.IsLost)
                     return;
             }
-            catch (OperationCanceledException) when (leadership.IsLost && !cancellationToken.IsCancellationRequested)
+            catch (Exception e) when (MayFollowLoss(e) && leadership.IsLost && !cancellationToken.IsCancellationRequested)
             {
                 // It stopped because leadership was lost.
             }
@@ -125,6 +127,10 @@ public sealed class LeaderElection
             }
         }
     }
+
+    // A write can meet the loss before the token fires. One that was under way ends without a reply.
+    private static bool MayFollowLoss(Exception e) => e is OperationCanceledException or LockLostException
+        or SessionExpiredException or ConnectionLossException or RequestTimeoutException;
 
     // Lost connections and refused changes pass, so the candidate tries again.
     private async ValueTask<LockHandle> StandAsync(CancellationToken cancellation)

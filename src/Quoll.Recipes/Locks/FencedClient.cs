@@ -14,8 +14,10 @@ public sealed class FencedClient
 {
     private readonly ZooKeeperClient _client;
     private readonly string _node;
+    private readonly Holding _holding;
 
-    internal FencedClient(ZooKeeperClient client, string node) => (_client, _node) = (client, node);
+    internal FencedClient(ZooKeeperClient client, string node, Holding holding) =>
+        (_client, _node, _holding) = (client, node, holding);
 
     /// <summary>Creates a znode, and returns its path.</summary>
     /// <exception cref="LockLostException">The lock is no longer held.</exception>
@@ -70,6 +72,8 @@ public sealed class FencedClient
         }
         catch (TransactionFailedException e) when (e is { FailedIndex: 0, Error: ErrorCode.NoNode })
         {
+            // The handle's own watch reports this on another thread, perhaps only after the caller has asked IsLost.
+            _holding.Lose();
             throw new LockLostException(
                 $"The lock is not held any more: {_node} is gone. Nothing was changed. Acquire the lock again.");
         }
