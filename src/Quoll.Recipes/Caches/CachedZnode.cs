@@ -35,7 +35,7 @@ public sealed class CachedZnode
     public ImmutableSortedDictionary<string, CachedZnode> Children { get; }
 
     /// <summary>True if both are the same version of the same znode.</summary>
-    internal bool IsSameAs(CachedZnode other) => Stat.Czxid == other.Stat.Czxid && Stat.Mzxid == other.Stat.Mzxid;
+    internal bool IsSameAs(CachedZnode other) => ZnodeVersion.Of(Stat) == ZnodeVersion.Of(other.Stat);
 
     internal Znode AsZnode() => _znode;
 

@@ -98,7 +98,7 @@ public sealed class SharedValue
     /// <exception cref="ObjectDisposedException">The client was disposed of.</exception>
     public async IAsyncEnumerable<Znode> ObserveAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        (long, long)? seen = null;
+        ZnodeVersion? seen = null;
         var refusals = new RetryPauses(_client);
         while (true)
         {
@@ -106,7 +106,7 @@ public sealed class SharedValue
             if (await ReadAndWatchAsync(refusals, cancellationToken).ConfigureAwait(false) is not { } read)
                 continue;
             using var watch = read.Watch;
-            var state = (read.Value.Stat.Czxid, read.Value.Stat.Mzxid);
+            var state = ZnodeVersion.Of(read.Value.Stat);
             if (state != seen)
             {
                 seen = state;
