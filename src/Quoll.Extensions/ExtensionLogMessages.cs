@@ -30,6 +30,11 @@ internal static partial class ExtensionLogMessages
     [LoggerMessage(8, LogLevel.Error, "A listener for changes of the configuration below {Path} threw an exception")]
     public static partial void ListenerFailed(this ILogger logger, Exception error, string path);
 
+    [LoggerMessage(9, LogLevel.Warning,
+        "This host leads with settings that may be outdated: the provider of the configuration below {Path} has not "
+        + "read them within {Seconds} s. Check the provider's connection string and login.")]
+    public static partial void LeadsWithoutSettings(this ILogger logger, string path, double seconds);
+
     [LoggerMessage(610, LogLevel.Warning, "The ZooKeeper client ignores {Key}, which is not one of its settings")]
     public static partial void KeyIgnored(this ILogger logger, string key);
 

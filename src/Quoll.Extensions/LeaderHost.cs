@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -7,7 +8,9 @@ using Quoll.Recipes;
 namespace Quoll.Extensions;
 
 /// <summary>Stands for election while the program runs, and runs a service while this host leads.</summary>
-internal sealed class LeaderHost<T>(LeaderElection election, IServiceScopeFactory scopes, TimeProvider time, ILogger<LeaderHost<T>> logger)
+internal sealed class LeaderHost<T>(
+    ZooKeeperClient client, LeaderElection election, IServiceScopeFactory scopes, IConfiguration? configuration,
+    TimeProvider time, ILogger<LeaderHost<T>> logger)
     : BackgroundService
     where T : class, ILeaderService
 {
@@ -38,6 +41,7 @@ internal sealed class LeaderHost<T>(LeaderElection election, IServiceScopeFactor
 
     private async Task LeadAsync(LockHandle leadership, CancellationToken lost, CancellationToken stopping)
     {
+        await ZooKeeperConfigurationProvider.CatchUpAsync(configuration, client, logger, lost).ConfigureAwait(false);
         logger.Leads(typeof(T).Name, election.Path, leadership.FencingToken);
         try
         {

@@ -20,7 +20,10 @@ public sealed class ZooKeeperConfigurationOptions
     /// <summary>The provider waits this long after a change for further ones, to apply them together.</summary>
     public TimeSpan Debounce { get; set; } = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>The program's start waits at most this long for this configuration.</summary>
+    /// <summary>
+    /// The program's start waits at most this long for this configuration. So does a leader service or a job before
+    /// each term, if the provider has missed changes, but never for more than ten seconds.
+    /// </summary>
     public TimeSpan LoadTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Checks new settings. If it throws, they are not applied, and the previous ones stay in use. Null for no check.</summary>

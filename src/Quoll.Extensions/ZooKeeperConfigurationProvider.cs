@@ -2,6 +2,7 @@ using System.Text;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 using Quoll.Client;
+using Quoll.Client.Session;
 using Quoll.Recipes;
 
 namespace Quoll.Extensions;
@@ -13,12 +14,17 @@ internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, ID
     private const string NoServer = "the provider has no address, and no embedded server has started.";
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(30);
+
+    /// <summary>The longest wait of a leader. A request for a run of a job waits 15 s for the leader.</summary>
+    private static readonly TimeSpan MaxWaitOfLeader = TimeSpan.FromSeconds(10);
+
     private readonly string _path;
     private readonly ZooKeeperConfigurationOptions _options;
     private readonly ILogger _logger;
     private readonly CancellationTokenSource _stop = new();
     private volatile ZooKeeperClientOptions _clientOptions;
     private Task? _following;
+    private volatile MissedSettings? _missed;
 
     public ZooKeeperConfigurationProvider(string path, ZooKeeperConfigurationOptions options)
     {
@@ -34,6 +40,15 @@ internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, ID
     public bool LacksServers => ZooKeeperSettings.LacksServers(_clientOptions.ConnectionString);
 
     private TimeProvider Time => _clientOptions.TimeProvider;
+
+    /// <summary>
+    /// Waits until a host's providers have applied the changes that they missed, so that a new leader begins with the
+    /// stored settings. Only providers that name a server of the leader's client count: that client has just reached a
+    /// server, so they will soon. A provider of other servers could delay each failover.
+    /// </summary>
+    public static Task CatchUpAsync(
+        IConfiguration? configuration, ZooKeeperClient client, ILogger logger, CancellationToken cancellation) =>
+        Task.WhenAll(AllIn(configuration).Select(provider => provider.CatchUpAsync(client, logger, cancellation)));
 
     // The framework has no asynchronous way to load configuration, neither at the start nor in Reload().
     public override void Load()
@@ -62,10 +77,31 @@ internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, ID
             Connect = own.Connect ?? application.Connect,
         };
         var client = new ZooKeeperClient(_clientOptions);
-        _following = FollowAsync(client, NewCache(client));
+        _following = FollowAsync(client, new MissedSettings(NewCache(client)));
     }
 
     public void Dispose() => _stop.Cancel();
+
+    private static IEnumerable<ZooKeeperConfigurationProvider> AllIn(IConfiguration? configuration) =>
+        ((configuration as IConfigurationRoot)?.Providers ?? []).SelectMany(provider => provider switch
+        {
+            ZooKeeperConfigurationProvider own => [own],
+            ChainedConfigurationProvider chained => AllIn(chained.Configuration),
+            _ => [],
+        });
+
+    private static IEnumerable<ServerAddress> ServersOf(ZooKeeperClientOptions options) =>
+        ServerAddresses.Parse(options.ConnectionString).Servers;
+
+    private async Task CatchUpAsync(ZooKeeperClient client, ILogger logger, CancellationToken cancellation)
+    {
+        if (_missed is not { } missed || !ServersOf(_clientOptions).Intersect(ServersOf(client.Options)).Any())
+            return;
+        var isShorter = _options.LoadTimeout != Timeout.InfiniteTimeSpan && _options.LoadTimeout < MaxWaitOfLeader;
+        var limit = isShorter ? _options.LoadTimeout : MaxWaitOfLeader;
+        if (!await missed.TryAwaitAsync(limit, cancellation).ConfigureAwait(false))
+            logger.LeadsWithoutSettings(_path, limit.TotalSeconds);
+    }
 
     private async Task WarnIfNoServerStartsAsync()
     {
@@ -80,9 +116,10 @@ internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, ID
     {
         var client = new ZooKeeperClient(_clientOptions);
         var cache = NewCache(client);
+        var missed = new MissedSettings(cache);
         try
         {
-            if (await ReadAsync(client, cache).ConfigureAwait(false) is { } why)
+            if (await ReadAsync(client, missed).ConfigureAwait(false) is { } why)
                 StartWithout(why);
         }
         catch
@@ -92,7 +129,7 @@ internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, ID
         }
 
         if (_options.ReloadOnChange && _following is null)
-            _following = FollowAsync(client, cache);
+            _following = FollowAsync(client, missed);
         else
             await CloseAsync(client, cache).ConfigureAwait(false);
     }
@@ -102,14 +139,15 @@ internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, ID
         new(client, _path, new TreeCacheOptions { WatchesEachToo = true, OnUnreadable = _logger.SettingNotReadable });
 
     // Returns null if the settings are valid, and otherwise the reason why they were not read.
-    private async Task<string?> ReadAsync(ZooKeeperClient client, TreeCache cache)
+    private async Task<string?> ReadAsync(ZooKeeperClient client, MissedSettings missed)
     {
+        var cache = missed.Cache;
         try
         {
             await cache.Ready.WaitAsync(_options.LoadTimeout, Time, _stop.Token).ConfigureAwait(false);
             if (cache.Snapshot.Root is null && client is { Root: "", Options.Tls: not null })
                 _logger.MayLackRoot(_path);
-            return TryTake(cache.Snapshot, out _);
+            return missed.Apply(snapshot => TryTake(snapshot, out _));
         }
         catch (TimeoutException)
         {
@@ -133,24 +171,23 @@ internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, ID
     }
 
     // The cache ends if the server refuses the first read. The ACL may change, so this loop tries again.
-    private async Task FollowAsync(ZooKeeperClient client, TreeCache cache)
+    private async Task FollowAsync(ZooKeeperClient client, MissedSettings missed)
     {
         var pause = FirstPause;
         while (!_stop.IsCancellationRequested)
         {
             try
             {
-                await foreach (var _ in cache.ObserveSnapshotsAsync(_stop.Token).ConfigureAwait(false))
+                _missed = missed;
+                await foreach (var _ in missed.Cache.ObserveSnapshotsAsync(_stop.Token).ConfigureAwait(false))
                 {
                     pause = FirstPause;
-                    await Task.Delay(_options.Debounce, Time, _stop.Token).ConfigureAwait(false);
-                    if (TryTake(cache.Snapshot, out var isNew) is { } why)
+                    await missed.DebounceAsync(_options.Debounce, Time, _stop.Token).ConfigureAwait(false);
+                    if (missed.Apply(TryReload) is { } why)
                         _logger.ConfigurationNotRead(_path, why);
-                    else if (isNew)
-                        NotifyListeners();
                     if (_options.ReloadOnChange)
                         continue;
-                    await CloseAsync(client, cache).ConfigureAwait(false);
+                    await CloseAsync(client, missed.Cache).ConfigureAwait(false);
                     return;
                 }
             }
@@ -162,14 +199,27 @@ internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, ID
             {
                 _logger.ConfigurationNotRead(_path, e.Message);
             }
+            finally
+            {
+                _missed = null;
+            }
 
             await Task.Delay(pause, Time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             pause = pause * 2 < MaxPause ? pause * 2 : MaxPause;
-            await cache.DisposeAsync().ConfigureAwait(false);
-            cache = NewCache(client);
+            await missed.Cache.DisposeAsync().ConfigureAwait(false);
+            missed = new MissedSettings(NewCache(client));
         }
 
-        await CloseAsync(client, cache).ConfigureAwait(false);
+        await CloseAsync(client, missed.Cache).ConfigureAwait(false);
+    }
+
+    // Returns null if the settings are valid, and otherwise the reason why they are not.
+    private string? TryReload(TreeSnapshot snapshot)
+    {
+        var why = TryTake(snapshot, out var isNew);
+        if (isNew)
+            NotifyListeners();
+        return why;
     }
 
     private void NotifyListeners()

@@ -72,11 +72,17 @@ public static class ZooKeeperServices
         where T : class, ILeaderService
     {
         services.TryAddScoped<T>();
-        return services.AddSingleton<IHostedService>(provider => new LeaderHost<T>(
-            new LeaderElection(ClientOf(provider, key), path, options),
-            provider.GetRequiredService<IServiceScopeFactory>(),
-            provider.GetService<TimeProvider>() ?? TimeProvider.System,
-            provider.GetRequiredService<ILogger<LeaderHost<T>>>()));
+        return services.AddSingleton<IHostedService>(provider =>
+        {
+            var client = ClientOf(provider, key);
+            return new LeaderHost<T>(
+                client,
+                new LeaderElection(client, path, options),
+                provider.GetRequiredService<IServiceScopeFactory>(),
+                provider.GetService<IConfiguration>(),
+                provider.GetService<TimeProvider>() ?? TimeProvider.System,
+                provider.GetRequiredService<ILogger<LeaderHost<T>>>());
+        });
     }
 
     private static OptionsBuilder<ZooKeeperSettings> AddSettings(IServiceCollection services, string name)

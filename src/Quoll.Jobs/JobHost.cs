@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -6,6 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Quoll.Client;
 using Quoll.Client.Session;
+using Quoll.Extensions;
 using Quoll.Recipes;
 using Quoll.Recipes.Queueing;
 
@@ -44,7 +46,12 @@ internal sealed class JobHost<T>(ZooKeeperClient client, JobPlan plan, JobOption
         if (_application?.ApplicationStarted is { IsCancellationRequested: false } started)
             await WaitForStartAsync(started, stop.Token).ConfigureAwait(false);
 
-        await new JobRunner(client, timed, WorkAsync, _log).RunAsync(stop.Token).ConfigureAwait(false);
+        var configuration = services.GetService<IConfiguration>();
+        var runner = new JobRunner(client, timed, WorkAsync, _log)
+        {
+            BeforeTerm = over => ZooKeeperConfigurationProvider.CatchUpAsync(configuration, client, _log, over),
+        };
+        await runner.RunAsync(stop.Token).ConfigureAwait(false);
         await _log.FlushAsync().ConfigureAwait(false);
     }
 

@@ -21,6 +21,9 @@ internal sealed class JobRunner(ZooKeeperClient client, JobPlan plan, JobWork wo
     /// <summary>The name of this copy in the election and in the record.</summary>
     public string Identity { get; init; } = new ElectionOptions().Identity;
 
+    /// <summary>Runs before each term, so its time counts against no run, and a stop meanwhile loses none.</summary>
+    public Func<CancellationToken, Task> BeforeTerm { get; init; } = _ => Task.CompletedTask;
+
     /// <summary>
     /// Returns only after <paramref name="stop"/> has fired, and the current run has ended. It waits for unreachable
     /// servers. It logs the failures of runs and the refusals of servers, and continues.
@@ -60,6 +63,7 @@ internal sealed class JobRunner(ZooKeeperClient client, JobPlan plan, JobWork wo
             };
             try
             {
+                await BeforeTerm(over).ConfigureAwait(false);
                 await term.RunAsync(over).ConfigureAwait(false);
             }
             catch (Exception e) when (leadership.IsLost && (e is OperationCanceledException || IsFromServer(e)))

@@ -1,8 +1,8 @@
 using Microsoft.Extensions.Logging;
 
-namespace Quoll.Extensions;
+namespace Quoll.Recipes;
 
-/// <summary>Prints warnings and errors. A program reads its configuration before it has set up logging.</summary>
+/// <summary>Prints warnings and errors, for a program that has not set up logging, or not yet.</summary>
 internal sealed class StandardErrorLogger : ILogger
 {
     public IDisposable? BeginScope<TState>(TState state)

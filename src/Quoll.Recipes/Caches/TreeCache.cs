@@ -35,6 +35,9 @@ public sealed class TreeCache : IAsyncDisposable
     private volatile Exception? _failure;
     private bool _isFresh;
     private volatile bool _hasStream;
+    private volatile bool _isRefused;
+    private int _lateUpdates;
+    private int _recoveries;
 
     /// <param name="client">The client that reads the znodes.</param>
     /// <param name="path">The path of the topmost znode.</param>
@@ -75,6 +78,15 @@ public sealed class TreeCache : IAsyncDisposable
     /// </summary>
     public bool IsFresh =>
         _loadedIn is { State: ConnectionState.Connected } && ReferenceEquals(_loadedIn, _client.State) && !_inbox.IsAll && _end is null;
+
+    /// <summary>True if the cache is not fresh, and only waits for a connection or for its reads.</summary>
+    internal bool IsCatchingUp => !IsFresh && !_isRefused && _end is null;
+
+    /// <summary>The number of snapshots that were read while the cache was not fresh, including the first.</summary>
+    internal int LateUpdates => Volatile.Read(ref _lateUpdates);
+
+    /// <summary>The number of times that the cache has read everything, or all that it had missed.</summary>
+    internal int Recoveries => Volatile.Read(ref _recoveries);
 
     /// <summary>
     /// Returns the existing znodes as <see cref="TreeChangeKind.Added"/>, and then each change, relative to what this reader has received.
@@ -278,11 +290,13 @@ public sealed class TreeCache : IAsyncDisposable
             }
 
             Publish(edit, paths is null ? state : resumedIn);
-            if (edit.Changes.Count > 0 || !_ready.Task.IsCompleted)
+            if (IsNews(edit))
                 _latest.Publish(Snapshot);
             _ready.TrySetResult(true);
         }
     }
+
+    private bool IsNews(TreeEdit edit) => edit.Changes.Count > 0 || !_ready.Task.IsCompleted;
 
     // A bound client's ended session and refused credentials are permanent.
     private static bool MayPass(ZooKeeperException e) => e is not SessionExpiredException && e.Error != ErrorCode.AuthFailed;
@@ -290,7 +304,7 @@ public sealed class TreeCache : IAsyncDisposable
     private void Forget()
     {
         lock (_gate)
-            _loadedIn = null;
+            (_loadedIn, _isRefused) = (null, true);
         Publish(null, null);
     }
 
@@ -313,9 +327,17 @@ public sealed class TreeCache : IAsyncDisposable
         TreeFeed[] feeds;
         lock (_gate)
         {
-            _loadedIn = loadedIn ?? _loadedIn;
+            // The order matters to readers without the lock: the snapshot, then its count, and IsFresh last.
             if (edit is { Changes.Count: > 0 })
                 _snapshot = new TreeSnapshot(Path, edit.Root, _snapshot.Count + edit.Growth);
+            if (edit is not null && IsNews(edit) && !IsFresh)
+                Interlocked.Increment(ref _lateUpdates);
+            if (loadedIn is not null)
+            {
+                Interlocked.Increment(ref _recoveries);
+                (_loadedIn, _isRefused) = (loadedIn, false);
+            }
+
             _isFresh = IsFresh;
             feeds = [.. _feeds];
             foreach (var feed in feeds)

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text;
 using Quoll.Client;
 using Quoll.Recipes.Partitioning;
@@ -63,6 +64,42 @@ public sealed class PartitionGroup
         var member = new PartitionMember(_client, _paths, id);
         return await Background.WhenReadyAsync(member, new ValueTask(member.Joined.WaitAsync(cancellationToken))).ConfigureAwait(false);
     }
+
+    /// <summary>
+    /// Joins the group, and runs <paramref name="work"/> for each partition that this member gets, for all of them at
+    /// once. Continues over lost connections, ended sessions, full servers and exceptions of the function, until the
+    /// token fires. Then it waits for all work to end, and leaves the group.
+    /// </summary>
+    /// <remarks>
+    /// If the function returns before its token fires, it runs again after a second. If it throws, the pause doubles up
+    /// to 30 seconds, and the exception goes to the client's log, or to standard error if the client has none. The
+    /// member keeps the partition meanwhile. Within one call, the function never runs twice at once for a partition.
+    /// </remarks>
+    /// <param name="id">The member's id, which becomes a part of its znode's name.</param>
+    /// <param name="work">
+    /// Does the work for one partition. Its token fires when the partition is revoked or may be lost, and on a stop.
+    /// The loop gives the lease back when the function has then ended. Disposing of the lease has no effect.
+    /// </param>
+    /// <param name="cancellationToken">Stops the member.</param>
+    /// <exception cref="OperationCanceledException">The token fired.</exception>
+    /// <exception cref="InvalidOperationException">The other members use another number of partitions.</exception>
+    /// <exception cref="ZooKeeperException">The server refuses the member for good, as by an ACL.</exception>
+    /// <exception cref="ObjectDisposedException">The client was disposed of.</exception>
+    public Task RunAsync(
+        string id, Func<PartitionLease, CancellationToken, Task> work, CancellationToken cancellationToken = default)
+    {
+        ZnodePaths.ValidateName(id);
+        ArgumentNullException.ThrowIfNull(work);
+        return new PartitionLoop(_client, _paths, work).RunAsync(id, cancellationToken);
+    }
+
+    /// <summary>Does not compile, because the loop would ignore the function's result.</summary>
+    [Obsolete(FailureLog.NoResults, error: true)]
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public Task RunAsync<T>(
+        string id, Func<PartitionLease, CancellationToken, Task<T>> work,
+        CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException(FailureLog.NoResults);
 
     /// <summary>
     /// Returns the partitions that each member has, as the members themselves report them, ordered by id. This costs one request for the

@@ -53,12 +53,17 @@ public sealed class PartitionLease : IAsyncDisposable
 
     internal bool IsGivenBack => Volatile.Read(ref _isGivenBack) != 0;
 
+    /// <summary>True if the group's <c>RunAsync</c> gives the lease back, when the work has ended.</summary>
+    internal bool BelongsToLoop { get; set; }
+
     /// <summary>
     /// Gives the partition back, so that its next owner can have it. The member's znode is updated in the background. Never fails.
+    /// Has no effect on a lease from the group's <c>RunAsync</c>, which gives the lease back itself.
     /// </summary>
     public ValueTask DisposeAsync()
     {
-        GiveBack();
+        if (!BelongsToLoop)
+            GiveBack();
         return ValueTask.CompletedTask;
     }
 

@@ -15,11 +15,13 @@ public sealed class PartitionMember : IAsyncDisposable
     private readonly LeasePool _pool;
     private readonly Pulse _pulse;
     private readonly RetryPauses _attempts;
+    private readonly Action<ZooKeeperException>? _onRefused;
     private readonly Task _running;
 
-    internal PartitionMember(ZooKeeperClient client, PartitionPaths paths, string id)
+    internal PartitionMember(
+        ZooKeeperClient client, PartitionPaths paths, string id, Action<ZooKeeperException>? onRefused = null)
     {
-        (_client, _paths, Id) = (client, paths, id);
+        (_client, _paths, Id, _onRefused) = (client, paths, id, onRefused);
         (_joined, _attempts) = (client.NewPromise<bool>(), new RetryPauses(client));
         (_pool, _pulse) = (new LeasePool(client.NewPromise<bool>), new Pulse(client.NewPromise<bool>));
         _running = Background.Begin(RunAsync);
@@ -77,7 +79,7 @@ public sealed class PartitionMember : IAsyncDisposable
         var bound = _client.InSession(session);
         if (bound.Session is null)
             return;
-        var stay = new PartitionStay(bound, _paths, Id, _pool, _pulse);
+        var stay = new PartitionStay(bound, _paths, Id, _pool, _pulse) { OnRefused = _onRefused };
         await using var ending = stay.ConfigureAwait(false);
         try
         {
@@ -90,6 +92,7 @@ public sealed class PartitionMember : IAsyncDisposable
         catch (ZooKeeperException e) when (Retry.IsRefusedForNow(e))
         {
             // The member joins after a pause.
+            _onRefused?.Invoke(e);
         }
 
         await _attempts.PauseAsync(_stop.Token).ConfigureAwait(false);

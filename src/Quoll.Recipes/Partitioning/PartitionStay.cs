@@ -46,6 +46,9 @@ internal sealed class PartitionStay : IAsyncDisposable
 
     public ZooKeeperSession Session { get; }
 
+    /// <summary>Called when a server refuses a change for now. The member repeats the change after a pause.</summary>
+    public Action<ZooKeeperException>? OnRefused { get; init; }
+
     /// <summary>True if the member may have lost its partitions.</summary>
     public bool IsLost => _isLost || _hold.Lost.IsCancellationRequested;
 
@@ -100,6 +103,7 @@ internal sealed class PartitionStay : IAsyncDisposable
             catch (ZooKeeperException e) when (Retry.IsRefusedForNow(e))
             {
                 // The member keeps its partitions meanwhile. If it left, it could not join again.
+                OnRefused?.Invoke(e);
                 await refusals.PauseAsync(cancellation).ConfigureAwait(false);
             }
         }

@@ -13,7 +13,7 @@ internal sealed class QueueReader : IAsyncDisposable
 {
     private readonly ZooKeeperClient _client;
     private readonly Lock _gate = new();
-    private readonly QueueView _view = new();
+    private readonly QueueView _view;
     private readonly CancellationTokenSource _ended = new();
     private readonly WatchSubscription _items;
     private readonly WatchSubscription _taken;
@@ -23,6 +23,7 @@ internal sealed class QueueReader : IAsyncDisposable
     private QueueReader(ZooKeeperClient client, WatchSubscription items, WatchSubscription taken)
     {
         (_client, _items, _taken, _changed) = (client, items, taken, new Pulse(client.NewPromise<bool>));
+        _view = new QueueView(client.Options.TimeProvider);
         _ = Background.Begin(() => FailWithAsync(() => FollowAsync(items, _view.ResetItems, _view.Add, _view.Remove)));
         _ = Background.Begin(() => FailWithAsync(() => FollowAsync(taken, _view.ResetTaken, _view.Take, _view.GiveBack)));
     }
@@ -57,6 +58,13 @@ internal sealed class QueueReader : IAsyncDisposable
 
             return _view.Next(now, out due);
         }
+    }
+
+    /// <inheritdoc cref="FailedItems.NextPause"/>
+    public TimeSpan NextPause(string name)
+    {
+        lock (_gate)
+            return _view.NextPause(name);
     }
 
     /// <summary>Applies what a consumer knows or expects of an item, before the event arrives.</summary>

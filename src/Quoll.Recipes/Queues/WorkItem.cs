@@ -22,7 +22,7 @@ public sealed class WorkItem : IAsyncDisposable
         (_session, _receipts, Data, Priority) = (session, receipts, znode.Data, name.Priority);
         (Path, _claim) = ($"{paths.Items}/{name.Name}", $"{paths.Taken}/{name.Name}");
         EnqueuedAt = DateTimeOffset.FromUnixTimeMilliseconds(znode.Stat.Ctime);
-        _holding = new Holding(session);
+        (_holding, Name) = (new Holding(session), name.Name);
     }
 
     /// <summary>The item's data.</summary>
@@ -43,6 +43,15 @@ public sealed class WorkItem : IAsyncDisposable
     /// </summary>
     public CancellationToken Lost => _holding.Lost;
 
+    internal string Name { get; }
+
+    internal ZooKeeperSession Session => _session;
+
+    internal bool IsReleased => _holding.IsReleased;
+
+    /// <summary>True if the queue's <c>RunAsync</c> completes the item, so that the program must not.</summary>
+    internal bool BelongsToLoop { get; set; }
+
     /// <summary>Completes the item: removes it and the claim in one transaction.</summary>
     /// <returns>False if this consumer had lost the item. Then the queue hands the item out again, unless another consumer has completed
     /// it.</returns>
@@ -50,8 +59,15 @@ public sealed class WorkItem : IAsyncDisposable
     /// not.</exception>
     /// <exception cref="OperationCanceledException">The token fired. The item may be completed; if not, the queue hands it out
     /// again.</exception>
-    /// <exception cref="InvalidOperationException">The item was already completed or abandoned.</exception>
-    public async ValueTask<bool> CompleteAsync(CancellationToken cancellationToken = default)
+    /// <exception cref="InvalidOperationException">The item was already completed or abandoned, or it came from the
+    /// queue's <c>RunAsync</c>, which completes it when the function returns.</exception>
+    public ValueTask<bool> CompleteAsync(CancellationToken cancellationToken = default) => BelongsToLoop
+        ? throw new InvalidOperationException(
+            "Do not call CompleteAsync inside RunAsync, which completes the item whenever the function returns. "
+            + "To keep the item in the queue, throw an exception.")
+        : RemoveAsync(cancellationToken);
+
+    internal async ValueTask<bool> RemoveAsync(CancellationToken cancellationToken)
     {
         if (!_holding.Release())
             throw new InvalidOperationException("The item was already completed or abandoned. Take the next one.");

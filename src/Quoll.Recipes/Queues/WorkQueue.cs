@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Quoll.Client;
@@ -126,9 +127,40 @@ public sealed class WorkQueue
             yield return await TakeAsync(reader, cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>
+    /// Runs <paramref name="work"/> for one item after the other, until the token fires. Continues over lost
+    /// connections, ended sessions, full servers and exceptions of the function. To work on several items at once,
+    /// call this method several times.
+    /// </summary>
+    /// <remarks>
+    /// If the function throws, the exception goes to the client's log, or to standard error if the client has none.
+    /// The item stays in the queue. Other consumers may take the item at once. This loop goes on with other items, and
+    /// retries the item after a pause that doubles from one second to five minutes. It never gives an item up.
+    /// </remarks>
+    /// <param name="work">
+    /// Does the work for one item. Returning completes the item, unless the function's token has fired. That token
+    /// fires when the item may be lost, and five seconds after a stop.
+    /// </param>
+    /// <param name="cancellationToken">Stops the loop, which waits for <paramref name="work"/> to end.</param>
+    /// <exception cref="OperationCanceledException">The token fired.</exception>
+    /// <exception cref="ZooKeeperException">The server refuses the consumer for good, as by an ACL.</exception>
+    /// <exception cref="ObjectDisposedException">The client was disposed of.</exception>
+    public Task RunAsync(Func<WorkItem, CancellationToken, Task> work, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(work);
+        return new QueueLoop(_client, this, _paths, work).RunAsync(cancellationToken);
+    }
+
+    /// <summary>Does not compile, because the loop would ignore the function's result.</summary>
+    [Obsolete(FailureLog.NoResults, error: true)]
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public Task RunAsync<T>(
+        Func<WorkItem, CancellationToken, Task<T>> work, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException(FailureLog.NoResults);
+
     // A consumer claims the next item that it sees. If it sees none, or another consumer was faster, it waits in a line in which only the
     // first tries. So one new item does not cause a claim by each waiting consumer.
-    private async ValueTask<WorkItem> TakeAsync(QueueReader reader, CancellationToken cancellation)
+    internal async ValueTask<WorkItem> TakeAsync(QueueReader reader, CancellationToken cancellation)
     {
         while (true)
         {

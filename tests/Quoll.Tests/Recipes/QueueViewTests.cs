@@ -4,7 +4,7 @@ namespace Quoll.Tests.Recipes;
 
 public class QueueViewTests
 {
-    private readonly QueueView _view = new();
+    private readonly QueueView _view = new(TimeProvider.System);
 
     [Fact]
     public void Nothing_is_handed_out_before_both_lists_are_known()
