@@ -91,7 +91,8 @@ public sealed class LeaderElection
                 if (!leadership.IsLost)
                     return;
             }
-            catch (Exception e) when (MayFollowLoss(e) && leadership.IsLost && !cancellationToken.IsCancellationRequested)
+            catch (Exception e)
+                when (MayFollowLoss(e) && leadership.IsLost && !cancellationToken.IsCancellationRequested)
             {
                 // It stopped because leadership was lost.
             }

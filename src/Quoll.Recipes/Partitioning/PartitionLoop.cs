@@ -47,13 +47,18 @@ internal sealed class PartitionLoop(
         finally
         {
             // The member leaves only afterwards, so no other member gets a partition whose work still runs.
-            foreach (var (lease, _) in latest.Values)
-                lease.Revoke();
-            await Task.WhenAll(latest.Values.Select(owned => owned.Owning)).ConfigureAwait(false);
+            await EndAsync(latest.Values).ConfigureAwait(false);
         }
 
         // Nothing else ends the stream without an exception.
         ObjectDisposedException.ThrowIf(true, client);
+    }
+
+    private static Task EndAsync(IReadOnlyCollection<(PartitionLease Lease, Task Owning)> all)
+    {
+        foreach (var (lease, _) in all)
+            lease.Revoke();
+        return Task.WhenAll(all.Select(owned => owned.Owning));
     }
 
     private async Task OwnAsync(PartitionLease lease, CancellationToken stop)

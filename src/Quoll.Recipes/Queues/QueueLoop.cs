@@ -26,6 +26,10 @@ internal sealed class QueueLoop(
         using var onStop = stop.UnsafeRegister(_ => endOfGrace.CancelAfter(Grace), null);
         var reader = await QueueReader.OpenAsync(client, paths, stop).ConfigureAwait(false);
         await using var _ = reader.ConfigureAwait(false);
+
+        // With an empty view, this consumer would wait in line, perhaps behind one that has paused all items.
+        while (reader.IsLoading)
+            await reader.UntilChangedAsync(stop).ConfigureAwait(false);
         while (true)
         {
             stop.ThrowIfCancellationRequested();

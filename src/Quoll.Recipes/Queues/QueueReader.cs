@@ -42,6 +42,16 @@ internal sealed class QueueReader : IAsyncDisposable
         }
     }
 
+    /// <summary>True until both lists have been read, or reading them has failed.</summary>
+    public bool IsLoading
+    {
+        get
+        {
+            lock (_gate)
+                return !_view.IsLoaded && _failure is null;
+        }
+    }
+
     /// <summary>Waits for a change since the last call, for the one consumer that uses the view.</summary>
     public Task UntilChangedAsync(CancellationToken cancellation) => _changed.WaitAsync(cancellation);
 

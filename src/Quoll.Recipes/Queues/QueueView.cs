@@ -15,6 +15,9 @@ internal sealed class QueueView(TimeProvider clock)
     private bool _hasItems;
     private bool _hasTaken;
 
+    /// <summary>True once both lists have been read.</summary>
+    public bool IsLoaded => _hasItems && _hasTaken;
+
     public void ResetItems(IEnumerable<string> names)
     {
         _items.Clear();
@@ -80,11 +83,11 @@ internal sealed class QueueView(TimeProvider clock)
 
     /// <summary>The next item to claim; null if there is none, or if the lists have not been read yet.</summary>
     /// <param name="now">The time in milliseconds since 1970.</param>
-    /// <param name="due">The time at which a consumer may take the next delayed or failed item; null if there is none.</param>
+    /// <param name="due">The time at which the next delayed or failed item is due; null if there is none.</param>
     public ItemName? Next(long now, out long? due)
     {
         due = null;
-        if (!_hasItems || !_hasTaken)
+        if (!IsLoaded)
             return null;
         while (_delayed.Count > 0 && _delayed.Min.NotBefore <= now)
         {
