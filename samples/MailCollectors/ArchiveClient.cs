@@ -15,7 +15,7 @@ internal sealed class ArchiveClient : IDisposable
 
     // Bounded: each partition has at most one delivery without a reply.
     private readonly Queue<TaskCompletionSource<bool>> _awaited = [];
-    private IOException? _end;
+    private readonly CancellationTokenSource _closed = new();
 
     private ArchiveClient(TcpClient connection)
     {
@@ -23,6 +23,9 @@ internal sealed class ArchiveClient : IDisposable
         _deliveries = new StreamWriter(connection.GetStream()) { AutoFlush = true };
         _ = ReadAsync();
     }
+
+    /// <summary>Fires when the connection has ended. Deliveries are then cancelled.</summary>
+    public CancellationToken Closed => _closed.Token;
 
     /// <summary>Connects to the archive, and waits until there is one.</summary>
     public static async Task<ArchiveClient> ConnectAsync(ZooKeeperClient client, string worker, CancellationToken stop)
@@ -49,13 +52,12 @@ internal sealed class ArchiveClient : IDisposable
         var answer = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
         {
-            if (_end is { } end)
-                throw end;
+            Closed.ThrowIfCancellationRequested();
             _awaited.Enqueue(answer);
             _deliveries.WriteLine(delivery.Write());
         }
 
-        return answer.Task;
+        return answer.Task.WaitAsync(Closed);
     }
 
     public void Dispose() => _connection.Dispose();
@@ -64,7 +66,6 @@ internal sealed class ArchiveClient : IDisposable
     private async Task ReadAsync()
     {
         var answers = new StreamReader(_connection.GetStream());
-        var end = new IOException("The archive has closed the connection.");
         try
         {
             while (await answers.ReadLineAsync() is { } line)
@@ -73,16 +74,11 @@ internal sealed class ArchiveClient : IDisposable
                     _awaited.Dequeue().SetResult(line == Archive.Accepted);
             }
         }
-        catch (IOException e)
+        catch (IOException)
         {
-            end = e;
+            // A broken connection ends like a closed one.
         }
 
-        lock (_gate)
-        {
-            _end = end;
-            while (_awaited.TryDequeue(out var answer))
-                answer.SetException(end);
-        }
+        await _closed.CancelAsync();
     }
 }

@@ -20,52 +20,42 @@ internal sealed class Worker(string name, Accounts accounts, ArchiveClient archi
         var group = new PartitionGroup(client, "/mail/accounts", Accounts.Partitions);
         var worker = new Worker(name, new Accounts(group), archive);
         await using var listed = await new GroupMembership(client, "/mail/workers").JoinAsync(name, worker.TakeLoad().Write(), run.Stop);
-        await using var member = await group.JoinAsync(name, run.Stop);
         Console.WriteLine($"{name} collects, process {Environment.ProcessId}");
 
-        // If one of the two fails, the other must end as well.
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(run.Stop);
-        Task[] works = [worker.CollectAsync(member, ending.Token), worker.TellLoadAsync(listed, ending.Token)];
-        await Task.WhenAny(works);
+        // A worker without an archive must leave, or it would keep its partitions. If one loop fails, both end.
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(run.Stop, archive.Closed);
+        Task[] loops =
+            [group.RunAsync(name, worker.CollectAsync, ending.Token), worker.TellLoadAsync(listed, ending.Token)];
+        await Task.WhenAny(loops);
         await ending.CancelAsync();
         try
         {
-            await Task.WhenAll(works);
+            await Task.WhenAll(loops);
         }
-        catch (IOException e)
+        catch (OperationCanceledException) when (archive.Closed.IsCancellationRequested)
         {
-            Console.WriteLine($"{name} leaves: {e.Message}");
+            Console.WriteLine($"{name} leaves: its connection to the archive has ended.");
         }
     }
 
-    // Runs one task for each owned partition.
-    private Task CollectAsync(PartitionMember member, CancellationToken stop) => Parallel.ForEachAsync(
-        member.TakeAsync(stop),
-        new ParallelOptions { MaxDegreeOfParallelism = Accounts.Partitions, CancellationToken = stop },
-        async (lease, ending) => await CollectAsync(lease, ending));
-
-    private async Task CollectAsync(PartitionLease lease, CancellationToken stop)
+    // Runs for each owned partition. The group hands the partition over when this function has ended after its token.
+    private async Task CollectAsync(PartitionLease lease, CancellationToken token)
     {
         var mine = accounts.In(lease.Partition);
         Interlocked.Add(ref _owned, mine.Count);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(lease.Revoked, stop);
 
         // The archive must know the new token at once, so that it refuses deliveries of the previous owner.
         var isOurs = await PutAsync(lease, mail: 0);
-        for (var pause = Random.Shared.NextDouble() * Period; isOurs && !ending.IsCancellationRequested; pause = Period)
+        for (var pause = Random.Shared.NextDouble() * Period; isOurs && !token.IsCancellationRequested; pause = Period)
         {
             // Simulates the requests to the accounts' mail servers.
             await Task.Delay(MailServersTakeTheirTime, CancellationToken.None);
             isOurs = await PutAsync(lease, mine.Count);
-            await Task.Delay(pause, ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(pause, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         Interlocked.Add(ref _owned, -mine.Count);
-
-        // A worker that stops does not release its leases one by one: they would be assigned to it again.
-        stop.ThrowIfCancellationRequested();
         await PutAsync(lease, mail: 0);
-        await lease.DisposeAsync();
     }
 
     /// <returns>False if this worker no longer owns the partition.</returns>

@@ -28,30 +28,18 @@ internal static class Work
     {
         var (name, seconds) = (run.Arguments[0], double.Parse(run.Arguments[1], CultureInfo.InvariantCulture));
         await using var client = await run.ConnectAsync();
-        await foreach (var item in NewQueue(client, name).ConsumeAsync(run.Stop))
-        {
-            // If the item is disposed before it is completed, it returns to its place in the queue.
-            await using (item)
-                await WorkAsync(name, item, TimeSpan.FromSeconds(seconds), run.Stop);
-        }
-    }
+        await NewQueue(client, name).RunAsync(WorkAsync, run.Stop);
 
-    private static async Task WorkAsync(string name, WorkItem item, TimeSpan time, CancellationToken stop)
-    {
-        var what = Encoding.UTF8.GetString(item.Data.Span);
-        Console.WriteLine($"{name} takes {what}");
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop, item.Lost);
-        await Task.Delay(time, ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        stop.ThrowIfCancellationRequested();
-        try
+        // The queue completes the item when this function returns, unless the token has fired.
+        async Task WorkAsync(WorkItem item, CancellationToken token)
         {
-            var isCompleted = !item.Lost.IsCancellationRequested && await item.CompleteAsync(stop);
-            Console.WriteLine(isCompleted ? $"{name} has completed {what}" : $"{name} has lost {what}: another consumer gets it");
-        }
-        catch (SessionExpiredException e)
-        {
-            // The outcome is unknown. If the item was not completed, another consumer gets it.
-            Console.WriteLine($"{name} does not know whether it completed {what}: {e.Message}");
+            var what = Encoding.UTF8.GetString(item.Data.Span);
+            Console.WriteLine($"{name} takes {what}");
+            await Task.Delay(TimeSpan.FromSeconds(seconds), token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Console.WriteLine(token.IsCancellationRequested
+                ? $"{name} has lost {what}: another consumer gets it"
+                : $"{name} has processed {what}");
         }
     }
 

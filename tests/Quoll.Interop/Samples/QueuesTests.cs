@@ -18,17 +18,18 @@ public sealed class QueuesTests(RecipeServers servers)
 
         // The items of the two other consumers stay in the queue until this one can complete them.
         using var able = Start(zookeeper, "consume", "able", "0");
-        await able.ExpectAsync("able has completed anna-040");
+        await able.ExpectAsync("able has processed anna-040");
         await producer.ExpectAsync("anna-040 was added");
         dying.Kill();
-        await able.ExpectAsync("able has completed anna-001");
+        await able.ExpectAsync("able has processed anna-001");
         freezing.Suspend();
-        await able.ExpectAsync("able has completed anna-002");
+        await able.ExpectAsync("able has processed anna-002");
         freezing.Resume();
         await freezing.ExpectAsync("freezing has lost anna-002: another consumer gets it");
 
         await freezing.FinishAsync();
-        var completed = (await able.FinishAsync()).Where(line => line.Contains(" has completed ", StringComparison.Ordinal));
+        var completed = (await able.FinishAsync())
+            .Where(line => line.Contains(" has processed ", StringComparison.Ordinal));
         Assert.Equal([.. Enumerable.Range(3, 38), 1, 2], completed.Select(line => int.Parse(line.Split('-')[1])));
     }
 
@@ -52,7 +53,7 @@ public sealed class QueuesTests(RecipeServers servers)
         using var sample = SampleProgram.Start("Queues");
 
         // The queues are independent, so either can be first.
-        List<string> awaited = [" has completed ", " starts as number 4 of 4: "];
+        List<string> awaited = [" has processed ", " starts as number 4 of 4: "];
         while (awaited.Count > 0)
             awaited.RemoveAll((await sample.ExpectAsync(line => awaited.Exists(line.Contains))).Contains);
         await sample.FinishAsync();
