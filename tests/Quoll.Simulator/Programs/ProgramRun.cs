@@ -17,6 +17,7 @@ public sealed class ProgramRun
     internal const int Processes = 4;
 
     private readonly int _seed;
+    private readonly bool _hasLog;
     private readonly Simulation _simulation;
     private readonly List<SimProcess> _processes;
     private readonly Faults _faults;
@@ -25,13 +26,14 @@ public sealed class ProgramRun
     private CancellationToken _stop;
     private bool _isQuiet;
 
-    private ProgramRun(int seed, int servers, Func<Simulation, IProgram> program)
+    private ProgramRun(int seed, int servers, string program)
     {
-        _seed = seed;
+        // Without a log, the loops would print their failures on standard error, from another thread.
+        (_seed, _hasLog) = (seed, program.EndsWith("-loop", StringComparison.Ordinal));
         _simulation = new Simulation(seed, servers);
         _processes = [.. Enumerable.Range(0, Processes).Select(NewProcess)];
         _faults = new Faults(_simulation, _processes);
-        _program = program(_simulation);
+        _program = Programs[program](_simulation);
     }
 
     public IReadOnlyList<string> Trace => _simulation.Trace;
@@ -73,6 +75,8 @@ public sealed class ProgramRun
             ["discovery"] = simulation => new DiscoveryProgram(simulation),
             ["partitions"] = simulation => new PartitionProgram(simulation),
             ["jobs"] = simulation => new JobProgram(simulation),
+            ["queue-loop"] = simulation => new QueueLoopProgram(simulation),
+            ["partition-loop"] = simulation => new PartitionLoopProgram(simulation),
             ["chaos"] = simulation => new ChaosProgram(
                 new LockProgram(simulation), new ElectionProgram(simulation), new QueueProgram(simulation), new CounterProgram(simulation),
                 new PartitionProgram(simulation), new RegistrationProgram(simulation), new CacheProgram(simulation),
@@ -89,7 +93,7 @@ public sealed class ProgramRun
         SynchronizationContext.SetSynchronizationContext(null);
         try
         {
-            return new ProgramRun(seed, servers, Programs[program]);
+            return new ProgramRun(seed, servers, program);
         }
         finally
         {
@@ -122,7 +126,7 @@ public sealed class ProgramRun
 
     private static TimeSpan TimeoutOf(int number) => TimeSpan.FromSeconds(number % 2 == 0 ? 4 : 6);
 
-    private SimProcess NewProcess(int number) => new(_simulation, number, TimeoutOf(number))
+    private SimProcess NewProcess(int number) => new(_simulation, number, TimeoutOf(number), _hasLog)
     {
         OnWrite = NextWriteFault,
         OnCrashed = () =>

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Microsoft.Extensions.Logging.Abstractions;
 using Quoll.Client;
 using Quoll.Recipes;
 
@@ -17,7 +18,7 @@ internal sealed class SimProcess : TimeProvider, IInterruptible
     private long _clockError;
     private int _framesToLoss;
 
-    public SimProcess(Simulation simulation, int number, TimeSpan timeout)
+    public SimProcess(Simulation simulation, int number, TimeSpan timeout, bool hasLog)
     {
         (_simulation, Number) = (simulation, number);
         Client = new ZooKeeperClient(new ZooKeeperClientOptions
@@ -28,6 +29,7 @@ internal sealed class SimProcess : TimeProvider, IInterruptible
             Connect = ConnectAsync,
             Schedule = item => simulation.After(simulation.Between(0, 20), () => Do(item.Execute)),
             GoesOnInline = true,
+            LoggerFactory = hasLog ? NullLoggerFactory.Instance : null,
             Seed = simulation.Random.Next(),
         });
         _ = TellAsync();
@@ -123,6 +125,36 @@ internal sealed class SimProcess : TimeProvider, IInterruptible
             {
                 _simulation.Say($"process {Number}: {e.Message}");
             }
+        }
+    }
+
+    /// <summary>
+    /// Runs a loop until the program is stopped. While <paramref name="mayRestart"/> holds, the loop is stopped at
+    /// random times, and started again. Any other end of the loop is a violation.
+    /// </summary>
+    public async Task RestartAsync(Func<CancellationToken, Task> loop, Func<bool> mayRestart, CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
+            var time = TimeSpan.FromMilliseconds(_simulation.Between(50, 40_000));
+            using var restart = CreateTimer(_ => EndIfAllowed(end), null, time, Timeout.InfiniteTimeSpan);
+            try
+            {
+                await loop(end.Token).ConfigureAwait(false);
+                _simulation.Report($"the loop of process {Number} has returned");
+                return;
+            }
+            catch (OperationCanceledException) when (end.IsCancellationRequested)
+            {
+                _simulation.Say($"process {Number} has stopped its loop");
+            }
+        }
+
+        void EndIfAllowed(CancellationTokenSource end)
+        {
+            if (mayRestart())
+                end.Cancel();
         }
     }
 

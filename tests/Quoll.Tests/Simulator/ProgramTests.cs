@@ -33,6 +33,8 @@ public sealed class ProgramTests
     [InlineData("requests")]
     [InlineData("gathering")]
     [InlineData("jobs")]
+    [InlineData("queue-loop")]
+    [InlineData("partition-loop")]
     [InlineData("chaos", Traits = [Tier.Trait, Tier.Extended])]
     public void The_same_seed_gives_the_same_run_of_a_program(string program)
     {
