@@ -1,5 +1,4 @@
 using System.Security.Authentication;
-using Microsoft.AspNetCore.Connections;
 
 namespace Quoll.Server.Tls;
 
@@ -55,13 +54,14 @@ internal sealed class ConnectedCertificates(RevokedList revoked)
     }
 
     /// <summary>The first expiry of each subject, the earliest first, without short-lived certificates.</summary>
+    /// <remarks>Four-letter words do not count, because the other servers' consoles send them.</remarks>
     public List<(string Subject, DateTimeOffset Ends)> Expiries()
     {
         lock (_gate)
         {
             return
             [
-                .. _open.Where(entry => entry.Ends - entry.Begins >= ShortLived)
+                .. _open.Where(entry => !entry.Connection.MayBeWord && entry.Ends - entry.Begins >= ShortLived)
                     .GroupBy(entry => entry.Subject, (subject, same) => (subject, Ends: same.Min(entry => entry.Ends)))
                     .OrderBy(first => first.Ends),
             ];
@@ -69,10 +69,10 @@ internal sealed class ConnectedCertificates(RevokedList revoked)
     }
 
     private sealed class Entry(
-        ConnectedCertificates all, ConnectionContext connection, string subject, DateTimeOffset begins,
+        ConnectedCertificates all, SecureConnection connection, string subject, DateTimeOffset begins,
         DateTimeOffset ends) : IDisposable
     {
-        public ConnectionContext Connection => connection;
+        public SecureConnection Connection => connection;
 
         public string Subject => subject;
 

@@ -44,6 +44,9 @@ internal sealed class SecureConnection : ConnectionContext, IDuplexPipe
     /// <summary>The bytes that the memory account has for a client's TLS, without buffers for large records.</summary>
     public long CountedBytes { get; set; }
 
+    /// <summary>The connection has sent a four-letter word, or still may. It is then no client's.</summary>
+    public bool MayBeWord { get; set; }
+
     public ConnectionContext Plain => _plain;
 
     public PipeReader Input { get; }
