@@ -37,7 +37,7 @@ internal static class RejoinCommand
             + "quoll rejoin /etc/quoll/zoo.cfg --from 2";
         return shell.Define("rejoin", help, async invocation =>
         {
-            var rejoining = Open(invocation.Get(file), invocation.Get(from));
+            var rejoining = Open(invocation, invocation.Get(file), invocation.Get(from));
             if (rejoining.Progress == RejoinProgress.Emptied)
             {
                 invocation.Console.Line(
@@ -55,7 +55,7 @@ internal static class RejoinCommand
         }, file, from, wait);
     }
 
-    private static Rejoining Open(string file, long from)
+    private static Rejoining Open(Invocation invocation, string file, long from)
     {
         if (!File.Exists(file))
             throw new UsageException($"{file} does not exist.");
@@ -64,18 +64,36 @@ internal static class RejoinCommand
             throw new UsageException(string.Join('\n', read.Errors));
         if (new StartChecks(config, NullLogger.Instance).WithCurrentMembers.Quorum.Ensemble is not { } list)
             throw new UsageException($"{file} has no server.N entries: a standalone server has no ensemble to rejoin.");
-        long[] others = [.. list.Members.Keys.Where(server => server != config.Quorum.ServerId).Order()];
-        if (!others.Contains(from))
-            throw new UsageException($"--from {from}: expected the id of one of the other servers "
-                + $"({string.Join(", ", others)}) in this server's member list. A list that reconfig has stored "
-                + "overrides the configuration file.");
         var rejoining = new Rejoining(config.Storage);
-        if (!rejoining.IsServerRunning)
+        var isRunning = rejoining.IsServerRunning;
+
+        // A stopped server may have missed a reconfig, so its file may be newer than the list that it has stored.
+        var second = isRunning ? list : config.Quorum.Ensemble ?? list;
+        long[] others = [.. list.Members.Keys.Union(second.Members.Keys).Except([config.Quorum.ServerId]).Order()];
+        if (!others.Contains(from))
+        {
+            throw new UsageException($"--from {from}: expected the id of one of the other servers "
+                + $"({string.Join(", ", others)}) in this server's member list."
+                + (isRunning ? " A list that reconfig has stored overrides the configuration file." : ""));
+        }
+
+        if (!isRunning)
             RefuseApache(config);
-        return Directory.Exists(rejoining.Directory)
-            ? rejoining
-            : throw new ShellException(
-                $"{rejoining.Directory} does not exist, so this server has no data to replace.");
+        if (!Directory.Exists(rejoining.Directory))
+            throw new ShellException($"{rejoining.Directory} does not exist, so this server has no data to replace.");
+        var isStored = list.Members.ContainsKey(from);
+        if (isStored != second.Members.ContainsKey(from))
+            invocation.Console.Note(WarningOfLists(file, from, isStored));
+        return rejoining;
+    }
+
+    private static string WarningOfLists(string file, long from, bool isStored)
+    {
+        const string Stored = "the member list that reconfig has stored on this server";
+        var (has, lacks) = isStored ? (Stored, file) : (file, Stored);
+        return $"Warning: server {from} is in {has}, but not in {lacks}. Either list may be out of date. Before you "
+            + $"start this server, check that quoll config lists server {from}. If it does not, run quoll rejoin again "
+            + "with a member's id; otherwise this server is emptied, and cannot join.";
     }
 
     // Apache's server ignores the request. It would stay, and set the history aside at some later start of Quoll.

@@ -106,7 +106,7 @@ public sealed class FormerMemberTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Rejoin_takes_the_members_that_reconfig_has_stored_and_not_those_of_the_file()
+    public async Task Rejoin_trusts_the_stored_members_of_a_running_server_and_warns_for_a_stopped_one()
     {
         await _ensemble.StartAsync("app", "reconfigEnabled=true");
         var entries = await EntriesAsync();
@@ -115,12 +115,20 @@ public sealed class FormerMemberTests : IAsyncDisposable
         await AsAdminAsync($"quoll reconfig -members {entries[0]},{entries[1]}");
         await Deadline.UntilAsync(TimeSpan.FromMinutes(1), "the stored list", async () =>
             !(await File.ReadAllTextAsync($"{Servers[0].VersionDirectory}/quoll.members")).Contains("server.3"));
-        await Servers[0].StopAsync();
-
         Assert.Contains(
             "other servers (2)", await AsAdminAsync("! quoll rejoin stale.cfg --from 3"), StringComparison.Ordinal);
-        Assert.Contains(
-            "Rejoin scheduled", await AsAdminAsync("quoll rejoin stale.cfg --from 2"), StringComparison.Ordinal);
+
+        await Servers[0].StopAsync();
+
+        Assert.Matches(@"other servers \(2, 3\)", await AsAdminAsync("! quoll rejoin stale.cfg --from 4"));
+        Assert.Matches(@"other servers \(2, 3\)", await AsAdminAsync("! quoll rejoin stale.cfg --from 1"));
+        Assert.Matches("^Warning: server 3 is in stale.cfg, but not in the member list", await WarningsAsync(3));
+        Assert.Matches("^Warning: server 2 is in the member list .*, but not in stale.cfg", await WarningsAsync(2));
+        await _ensemble.RunAsync($"echo {entries[1]} >> stale.cfg");
+        Assert.Empty(await WarningsAsync(2));
+
+        Task<string> WarningsAsync(int from) =>
+            AsAdminAsync($"quoll rejoin stale.cfg --from {from} 2>&1 > printed && grep -q 'Rejoin scheduled' printed");
     }
 
     [Fact]
