@@ -72,7 +72,7 @@ tests:
         eval_time: 16m
         exp_samples:
           - { labels: '{alertname="NoServerFound"}', value: 1 }
-  # Servers in a job with another name, or that push their metrics, are found.
+  # Servers in a job with another name are found. PrometheusTests checks those that push their metrics.
   - interval: 1m
     input_series:
       - { series: 'quoll_info{job="zookeeper", state="leader"}', values: 1x20 }

@@ -4,6 +4,7 @@ groups:
   - name: quoll
     rules:
       - alert: ServerDown
+        # This needs scraping. If servers push their metrics, VoterMissing and NoLeader report a lost one.
         expr: up{job="quoll"} == 0
         for: 1m
         annotations:

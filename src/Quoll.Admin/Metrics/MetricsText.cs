@@ -12,10 +12,8 @@ internal static class MetricsText
     public static string Render(ServerStatus status, IEnumerable<Reading> readings)
     {
         var text = new StringBuilder();
-        Begin(text, new Metric("quoll_info", MetricKind.Gauge, "",
-            "Always 1. The labels give the server's version and role."));
-        text.Append(CultureInfo.InvariantCulture, $"quoll_info{{version=\"{ServerCounters.OwnVersion}\",state=\"{status.Mode}\"}} 1\n");
-        foreach (var values in readings.GroupBy(reading => reading.Metric.Name))
+        var all = readings.Prepend(InfoMetric.ForScrape(status.Mode));
+        foreach (var values in all.GroupBy(reading => reading.Metric.Name))
         {
             Begin(text, values.First().Metric);
             foreach (var reading in values)
@@ -23,7 +21,7 @@ internal static class MetricsText
                 if (reading.Metric.Kind == MetricKind.Summary)
                     AppendSummary(text, reading);
                 else
-                    text.AppendJoin("", values.Key, LabelsOf(reading.Label), " ", reading.Value, "\n");
+                    text.AppendJoin("", values.Key, LabelsOf(reading), " ", reading.Value, "\n");
             }
         }
 
@@ -43,18 +41,19 @@ internal static class MetricsText
         for (var i = 0; i < SummaryValues.Shares.Length && values.Quantiles is { } quantiles; i++)
         {
             var value = quantiles.Length == 0 ? "NaN" : $"{quantiles[i]}";
-            text.Append(CultureInfo.InvariantCulture, $"{key}{LabelsOf(reading.Label, SummaryValues.Shares[i])} {value}\n");
+            text.Append(CultureInfo.InvariantCulture, $"{key}{LabelsOf(reading, SummaryValues.Shares[i])} {value}\n");
         }
 
-        var labels = LabelsOf(reading.Label);
+        var labels = LabelsOf(reading);
         text.Append(CultureInfo.InvariantCulture, $"{key}_count{labels} {values.Count}\n{key}_sum{labels} {values.Sum}\n");
     }
 
-    private static string LabelsOf(string? label, double? share = null)
+    private static string LabelsOf(Reading reading, double? share = null)
     {
-        var quantile = share is null ? null : string.Create(CultureInfo.InvariantCulture, $"quantile=\"{share}\"");
-        var key = label is null ? null : $"key=\"{Escape(label)}\"";
-        return (key ?? quantile) is null ? "" : $"{{{key}{(key is null || quantile is null ? "" : ",")}{quantile}}}";
+        var labels = reading.Labels.Select(label => $"{label.Name}=\"{Escape(label.Value)}\"").ToList();
+        if (share is not null)
+            labels.Add(string.Create(CultureInfo.InvariantCulture, $"quantile=\"{share}\""));
+        return labels.Count == 0 ? "" : $"{{{string.Join(',', labels)}}}";
     }
 
     private static void Begin(StringBuilder text, Metric metric)

@@ -68,7 +68,7 @@ internal sealed class OtlpReport(OtlpSettings settings, string instance, DateTim
         OtlpField value = reading.Metric.Format == Metric.Whole
             ? new(6, "asInt", (long)Math.Round(number, MidpointRounding.AwayFromZero))
             : new(4, "asDouble", (double)number);
-        return PointOf(reading.Label, since, now, value);
+        return PointOf(reading, since, now, value);
     }
 
     private OtlpField[] SummaryOf(Reading reading, DateTimeOffset now)
@@ -78,15 +78,15 @@ internal sealed class OtlpReport(OtlpSettings settings, string instance, DateTim
             SummaryValues.Shares,
             OtlpField[] (value, share) => [new(1, "quantile", share), new(2, "value", (double)value)]);
         return PointOf(
-            reading.Label, started, now, new(4, "count", values.Count), new(5, "sum", (double)values.Sum),
+            reading, started, now, new(4, "count", values.Count), new(5, "sum", (double)values.Sum),
             Repeated(6, "quantileValues", quantiles));
     }
 
     private static OtlpField[] PointOf(
-        string? label, DateTimeOffset since, DateTimeOffset now, params OtlpField[] values) =>
+        Reading reading, DateTimeOffset since, DateTimeOffset now, params OtlpField[] values) =>
     [
         new(2, "startTimeUnixNano", NanosecondsOf(since)), new(3, "timeUnixNano", NanosecondsOf(now)), .. values,
-        Repeated(7, "attributes", label is null ? [] : [AttributeOf("key", label)]),
+        Repeated(7, "attributes", reading.Labels.Select(label => AttributeOf(label.Name, label.Value))),
     ];
 
     private static OtlpField[] AttributeOf(string key, string value) =>

@@ -20,7 +20,8 @@ internal static class OtlpStart
         async Task<byte[]> MeasureAsync()
         {
             var measurement = await loop.AskAsync(peer => subject.Metrics.Copy(peer.Introspection));
-            return report.Write(DateTimeOffset.UtcNow, measurement.ForCollectors());
+            var readings = InfoMetric.ForPush(measurement.Status.Mode).Concat(measurement.ForCollectors());
+            return report.Write(DateTimeOffset.UtcNow, readings);
         }
     }
 

@@ -14,6 +14,13 @@ internal readonly record struct Reading(Metric Metric, string? Label = null)
 
     public SummaryValues Summary { get; init; }
 
+    /// <summary>Labels that only Prometheus and OTLP have.</summary>
+    public (string Name, string Value)[]? OtherLabels { get; init; }
+
+    /// <summary>All labels for Prometheus and OTLP, where <see cref="Label"/> has the name <c>key</c>.</summary>
+    public (string Name, string Value)[] Labels =>
+        Label is null ? OtherLabels ?? [] : [("key", Label), .. OtherLabels ?? []];
+
     /// <summary>The text or the number, as reports print it.</summary>
     public string Value => Text ?? Number.ToString(Metric.Format, CultureInfo.InvariantCulture);
 }

@@ -36,6 +36,9 @@ internal readonly record struct SummaryValues(long Count, long Sum, long Min, lo
 /// <param name="asking">The connections that only ask for the state, which Apache's server counts among those of clients.</param>
 internal sealed class ServerStatus(Introspection about, ServerCounters counters, int asking = 1)
 {
+    /// <summary>All values of <see cref="Mode"/>.</summary>
+    public static string[] Modes { get; } = ["standalone", "leader", "follower", "observer", "read-only", "looking"];
+
     /// <summary>The server's role, in Apache's words.</summary>
     public string Mode { get; } = about.State switch
     {

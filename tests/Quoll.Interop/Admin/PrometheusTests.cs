@@ -101,6 +101,46 @@ public sealed partial class PrometheusTests : IDisposable
         });
     }
 
+    [Fact]
+    public async Task Pushed_metrics_draw_the_dashboard_and_alert_only_while_the_quorum_is_lost()
+    {
+        await using var collector = new OtlpCollector();
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Failover(3) with
+        {
+            Environment = _ => new Dictionary<string, string>
+            {
+                ["OTEL_EXPORTER_OTLP_ENDPOINT"] = $"http://127.0.0.1:{collector.Port}",
+                ["OTEL_METRIC_EXPORT_INTERVAL"] = "500",
+            },
+        });
+        await ensemble.ExplainAsync(async () =>
+        {
+            using var prometheus = ClientProgram.Start("prometheus", Arguments([collector.Port], job: "collector"));
+            await using (await RoamingLoad.BeginAsync(ensemble, clients: 2))
+            {
+                await UntilAllHaveValuesAsync(
+                    except: ["ServerDown", "CertificateEnds", "ConnectedCertificateEnds", "BackupIsOld"]);
+            }
+
+            await UntilHealthyAsync();
+
+            ensemble.Servers[0].Kill();
+            ensemble.Servers[1].Kill();
+            await UntilFiringAsync("NoLeader", 1);
+
+            ensemble.Servers[0].Begin();
+            ensemble.Servers[1].Begin();
+            await UntilHealthyAsync();
+        });
+
+        // The dashboard's first panel lists each server once.
+        async Task UntilHealthyAsync()
+        {
+            await UntilFiringAsync("NoServerFound|NoLeader|NoLease", 0);
+            await UntilAsync(QueriesOf(Repository("dashboard.json"), "quoll").First(), results => results == 3);
+        }
+    }
+
     // With "bool", a comparison has a result whenever both sides exist and their labels match.
     private async Task UntilAllHaveValuesAsync(string[] except)
     {
@@ -119,7 +159,7 @@ public sealed partial class PrometheusTests : IDisposable
         .ToDictionary(rule => rule.Split('\n')[0], rule => rule.Split("expr: ")[1].Split('\n')[0]);
 
     // The alerts fire at once, and the numbers are read more often than usual.
-    private string[] Arguments(int[] servers)
+    private string[] Arguments(int[] servers, string job = "quoll")
     {
         var alerts = _files.File("alerts.yml");
         File.WriteAllText(alerts, For().Replace(Repository("alerts.yml"), "for: 0s"));
@@ -127,7 +167,8 @@ public sealed partial class PrometheusTests : IDisposable
             global: { scrape_interval: 1s, evaluation_interval: 1s }
             rule_files: [ {{alerts}} ]
             scrape_configs:
-              - job_name: quoll
+              - job_name: {{job}}
+                honor_labels: true
                 static_configs: [ { targets: [ {{string.Join(", ", servers.Select(port => $"'127.0.0.1:{port}'"))}} ] } ]
             """));
         return
