@@ -88,7 +88,8 @@ internal sealed class Overview(AdminSubject subject, MemberRoutes routes)
             subject.Metrics.Copy(peer.Introspection), ConflictText.Of(peer.Introspection, config),
             TreeFindings.Of(peer.Introspection, identities), MetricTable.WaitsOf(peer.Introspection),
             BrokenLinksOf(peer.Introspection), peer.Introspection.MayAnyoneAdministerRoot));
-        var numbers = _recent.Of("", NumbersOf(measurement, files), PeerLoop.WallClock);
+        var now = PeerLoop.WallClock;
+        var numbers = _recent.WithLastRefusal(_recent.Of("", NumbersOf(measurement, files), now), now);
         var (status, ensemble) = (measurement.Status, config.Quorum.Ensemble);
         var role = status is { Serves: true, IsReadOnly: false } ? AskedServer.ParseRole(status.Mode) : ServerRole.None;
         var server = new ServerAnswer(OwnName, ensemble is null ? null : config.Quorum.ServerId, true, role, "")
@@ -97,7 +98,7 @@ internal sealed class Overview(AdminSubject subject, MemberRoutes routes)
             Zxid = $"{status.LastProcessed}",
             Conflict = conflict,
             MemoryBytes = Environment.WorkingSet,
-            Waits = _recent.WaitsOf("", waited, PeerLoop.WallClock),
+            Waits = _recent.WaitsOf("", waited, now),
         };
         long[] learners = status.Leader is { } leader ? [.. leader.Followers, .. leader.Observers] : [];
         return new OwnReport(

@@ -156,6 +156,7 @@ internal sealed class ClientListener(
         try
         {
             await using var connection = await SecureAsync(plain);
+            connection.MayBeWord = true;
             using var counted = connected.Admit(connection);
             memory.Add(size > 0 ? 0 : connection.CostOfCertificates, native: connection.CostOfCertificates);
             connection.CountedBytes = memory.Bytes;
@@ -263,6 +264,8 @@ internal sealed class ClientListener(
             return;
         }
 
+        if (connection is SecureConnection secure)
+            secure.MayBeWord = false;
         if (connection is SecureConnection { Plain: PolledSocket socket })
         {
             using var buffers = new RecordBuffers(loop.Memory, loop.Clients.Received);

@@ -12,6 +12,7 @@ internal static class NumberRules
     private const long Megabyte = 1L << 20;
     private const int FewEnded = 10;
     private const long FewZxids = 100_000_000;
+    private const int RefusalWarnsForSeconds = 3600;
 
     private static readonly string[] TlsPorts = ["client", "quorum", "admin", "metrics"];
 
@@ -26,14 +27,13 @@ internal static class NumberRules
         Warn("zk_digest_mismatches_count", 0,
             "its data did not match the leader's (digest mismatches: {0})",
             "See the server's log for the time of the mismatch, and whether the data was repaired."),
-        Warn("zk_avg_fsynctime", 20, "a write takes {0} ms to reach its disk",
+        Average("zk_avg_fsynctime", 20, "a write takes {0} ms to reach its disk",
+            "a write took {0} ms on average to reach its disk",
             "Move dataLogDir to a faster, dedicated disk. "
             + "Quoll's members can hide one slow disk from their clients with waitForOwnDisk=false."),
-        Warn("zk_avg_latency", 100, "its latest requests took {0} ms on average",
-            "quoll top shows the busiest clients."),
+        Average("zk_avg_latency", 100, "its latest requests took {0} ms on average",
+            "its requests took {0} ms on average", "quoll top shows the busiest clients."),
         Warn("zk_outstanding_requests", 1000, "{0} requests are outstanding", "quoll top shows the busiest clients."),
-        Warn("zk_connection_rejected", 0,
-            "refused connections: {0}", "The server's log says why: a limit such as maxClientCnxns, or TLS."),
         Warn("zk_client_certificate_faults", 0,
             "it cannot use a new certificate, trust store or list of revoked certificates, and keeps the old one",
             "The server's log names the file and the reason."),
@@ -41,16 +41,23 @@ internal static class NumberRules
             "All znode data is kept in memory. Run quoll du to find the largest subtrees."),
     ];
 
-    public static IEnumerable<Finding> Judge(string server, MonitorNumbers known)
+    /// <param name="server">The server's name.</param>
+    /// <param name="known">Its numbers.</param>
+    /// <param name="areRecent">True for a server's own report. The averages of <c>mntr</c> begin at its start.</param>
+    public static IEnumerable<Finding> Judge(string server, MonitorNumbers known, bool areRecent = false)
     {
         foreach (var rule in Rules)
         {
             if (known[rule.Name] is { } number && number > rule.Limit)
             {
-                var what = string.Format(CultureInfo.InvariantCulture, rule.What, number);
+                var text = areRecent || rule.IfNotRecent is null ? rule.What : rule.IfNotRecent;
+                var what = string.Format(CultureInfo.InvariantCulture, text, number);
                 yield return new Finding(rule.Weight, $"{server}: {what}.", rule.Advice);
             }
         }
+
+        if (JudgeRefusals(server, known) is { } refusals)
+            yield return refusals;
 
         var size = (long)(known["zk_disk_size_bytes"] ?? 0);
         if (known["zk_disk_free_bytes"] is { } free
@@ -114,6 +121,18 @@ internal static class NumberRules
                 "Restart the leader at a quiet time, to hold that election early.")
             : null;
 
+    // Apache's server, older versions and mntr report only the total, whose age is unknown.
+    private static Finding? JudgeRefusals(string server, MonitorNumbers known)
+    {
+        var (count, age) = (known["zk_connection_rejected"], known[RecentNumbers.SinceRefusal]);
+        if (count is not > 0 || age > RefusalWarnsForSeconds)
+            return null;
+        var last = age is { } seconds ? $" in all, the last {(long)seconds / 60} min ago" : "";
+        return Finding.Warn(
+            $"{server}: refused connections: {(long)count}{last}.",
+            "The server's log says why: a limit such as maxClientCnxns, or TLS.");
+    }
+
     private static IEnumerable<Finding> JudgeExpiries(string server, MonitorNumbers known)
     {
         var own = TlsPorts.Min(port => known[$"zk_{port}_certificate_days_left"]);
@@ -144,5 +163,12 @@ internal static class NumberRules
 
     private static Rule Warn(string name, long limit, string what, string advice) => new(name, limit, Weight.Warning, what, advice);
 
-    private sealed record Rule(string Name, long Limit, Weight Weight, string What, string Advice);
+    private static Rule Average(string name, long limit, string ifRecent, string otherwise, string advice) =>
+        Warn(name, limit, ifRecent, advice) with { IfNotRecent = $"{otherwise}, perhaps counted since its start" };
+
+    private sealed record Rule(string Name, long Limit, Weight Weight, string What, string Advice)
+    {
+        /// <summary>Replaces <see cref="What"/> for an average that may cover the server's whole uptime.</summary>
+        public string? IfNotRecent { get; init; }
+    }
 }

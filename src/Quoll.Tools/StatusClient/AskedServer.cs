@@ -57,14 +57,18 @@ internal sealed record AskedServer(
     /// <summary>The reason for a missing answer; empty if there is one.</summary>
     public string Why { get; init; } = "";
 
+    /// <inheritdoc cref="WordAnswer.Invalidity"/>
+    public string? Invalidity { get; private init; }
+
     /// <summary>Sends <c>srvr</c>, and waits up to two seconds for the answer.</summary>
     public static async Task<AskedServer> AskAsync(
         string server, Func<SslClientAuthenticationOptions>? tls, CancellationToken stop,
         OrderedDialer? dialer = null) =>
         Of(server, await FourLetterWord.AskAsync(server, "srvr", tls, stop, dialer));
 
-    public static AskedServer Of(string server, WordAnswer answer) =>
-        answer.Text is { } text ? Parse(server, text) : Unreachable(server, answer.Why);
+    public static AskedServer Of(string server, WordAnswer answer) => answer.Text is { } text
+        ? Parse(server, text)
+        : Unreachable(server, answer.Why) with { Invalidity = answer.Invalidity };
 
     public static AskedServer Unreachable(string server, string why) =>
         new(server, ServerHealth.Unreachable, "no answer", new Dictionary<string, string>()) { Why = why };

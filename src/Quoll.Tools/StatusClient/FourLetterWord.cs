@@ -12,6 +12,9 @@ internal readonly record struct WordAnswer(string? Text, string Why)
 {
     /// <summary>The two sides have no TLS in common, or one has refused the other's certificate.</summary>
     public bool HandshakeFailed { get; init; }
+
+    /// <summary>After such a failure: says that the server's certificate has expired, or is not valid yet.</summary>
+    public string? Invalidity { get; init; }
 }
 
 /// <summary>Sends a four-letter word to a server.</summary>
@@ -64,7 +67,11 @@ internal static class FourLetterWord
         {
             return e switch
             {
-                AuthenticationException => new(null, e.GetBaseException().Message) { HandshakeFailed = true },
+                AuthenticationException => new(null, e.GetBaseException().Message)
+                {
+                    HandshakeFailed = true,
+                    Invalidity = e.Data[nameof(WordAnswer.Invalidity)] as string,
+                },
                 OperationCanceledException => new(null, TimedOut),
                 _ => new(null, e.Message),
             };
@@ -111,17 +118,37 @@ internal static class FourLetterWord
         if (tls is null)
             return plain;
         var stream = new SslStream(plain);
+        string? invalidity = null;
         try
         {
             var options = tls();
             options.TargetHost = host;
+            if (options.RemoteCertificateValidationCallback is { } validate)
+            {
+                options.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
+                {
+                    invalidity = InvalidityOf(certificate, DateTime.UtcNow);
+                    return validate(sender, certificate, chain, errors);
+                };
+            }
+
             await stream.AuthenticateAsClientAsync(options, stop);
             return stream;
         }
-        catch
+        catch (Exception e)
         {
+            e.Data[nameof(WordAnswer.Invalidity)] = invalidity;
             await stream.DisposeAsync();
             throw;
         }
     }
+
+    private static string? InvalidityOf(X509Certificate? certificate, DateTime now) => certificate switch
+    {
+        X509Certificate2 shown when shown.NotAfter.ToUniversalTime() is var ends && ends < now =>
+            $"its certificate expired on {ends:u}",
+        X509Certificate2 shown when shown.NotBefore.ToUniversalTime() is var begins && begins > now =>
+            $"its certificate is not valid before {begins:u}",
+        _ => null,
+    };
 }

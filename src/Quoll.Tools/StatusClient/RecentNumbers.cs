@@ -12,11 +12,15 @@ internal sealed class RecentNumbers
     /// <summary>The key of the requests that have exceeded the rate limit in the last minute.</summary>
     public const string AboveRateLimit = "above_rate_limit";
 
+    /// <summary>The key of the seconds since the server last refused a connection.</summary>
+    public const string SinceRefusal = "seconds_since_refusal";
+
     private const long Period = 4000;
     private const long Minute = 60_000;
     private const long LeastWait = 100;
     private readonly Dictionary<(string Server, string Key), State> _known = [];
     private readonly Dictionary<(string Server, string Key), Queue<(long At, double Count)>> _counts = [];
+    private (double Count, long At) _refused;
 
     /// <summary>Replaces the averages since the start by recent ones, and adds the recent counts.</summary>
     public MonitorNumbers Of(string server, MonitorNumbers numbers, long now) => numbers
@@ -24,6 +28,20 @@ internal sealed class RecentNumbers
         .With("zk_avg_fsynctime", Rounded(AverageOf(server, numbers, now, "fsynctime")))
         .With(AboveRateLimit, GrowthOf(server, numbers, now, "zk_rate_limit_exceeded_count"))
         .With(EndedSessions, GrowthOf(server, numbers, now, "zk_stale_sessions_expired"));
+
+    /// <summary>
+    /// Adds the age of the last refusal, if there was one. Only a server can know that age, because it samples its own
+    /// numbers from its start.
+    /// </summary>
+    public MonitorNumbers WithLastRefusal(MonitorNumbers own, long now)
+    {
+        lock (_known)
+        {
+            if (own["zk_connection_rejected"] is { } count && count != _refused.Count)
+                _refused = (count, now);
+            return _refused.Count > 0 ? own.With(SinceRefusal, Math.Max(now - _refused.At, 0) / 1000) : own;
+        }
+    }
 
     /// <param name="server">The server's name.</param>
     /// <param name="numbers">Its answer.</param>

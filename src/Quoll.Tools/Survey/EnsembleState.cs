@@ -79,8 +79,19 @@ internal sealed class EnsembleState(
             yield return fault;
         if (JudgeLinks(surveyed) is { } links)
             yield return links;
-        foreach (var finding in surveyed.Numbers is { } numbers ? NumberRules.Judge(server.Name, numbers) : [])
-            yield return finding;
+        if (surveyed.Asked.Invalidity is { } invalidity)
+        {
+            yield return Finding.Warn(
+                $"{server.Name}: {invalidity}, so new TLS connections to it fail.",
+                "Check the clocks, and renew the certificate. For a folder of quoll init, use --renew.");
+        }
+
+        if (surveyed.Numbers is { } numbers)
+        {
+            foreach (var finding in NumberRules.Judge(server.Name, numbers, areRecent: surveyed.Report is not null))
+                yield return finding;
+        }
+
         if (server is { Role: ServerRole.Leader, Zxid: { } zxid }
             && NumberRules.JudgeZxid(server.Name, zxid) is { } ends)
         {

@@ -36,6 +36,26 @@ public class RecentNumbersTests
     }
 
     [Fact]
+    public void The_age_of_the_last_refusal_begins_whenever_the_total_changes()
+    {
+        var recent = new RecentNumbers();
+        Assert.Equal(0, Ask(7, 1_000_000));
+        Assert.Equal(7200, Ask(7, 8_200_000));
+        Assert.Equal(0, Ask(8, 8_205_000));
+
+        // The clock is set back, and then srst resets the total.
+        Assert.Equal(0, Ask(8, 8_000_000));
+        Assert.Null(Ask(0, 8_300_000));
+
+        double? Ask(int count, long now)
+        {
+            var numbers = recent.WithLastRefusal(new([("zk_connection_rejected", count)]), now);
+            Assert.Equal(count, numbers["zk_connection_rejected"]);
+            return numbers[RecentNumbers.SinceRefusal];
+        }
+    }
+
+    [Fact]
     public void Only_the_last_minute_counts()
     {
         var recent = new RecentNumbers();

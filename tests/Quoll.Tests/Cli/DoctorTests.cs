@@ -2,6 +2,7 @@ using Quoll.Cli.Doctor;
 using Quoll.Server.Config;
 using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Tests.Cli;
 
@@ -33,7 +34,10 @@ public class DoctorTests
         "warning  zk1:2181: its data did not match the leader's (digest mismatches: 2).")]
     [InlineData("zk_tree_size_bytes\t9437184\nzk_tree_size_limit_bytes\t10485760", "warning  zk1:2181: the tree")]
     [InlineData("zk_disk_free_bytes\t104857600\nzk_disk_size_bytes\t10737418240", "warning  The disk of zk1:2181 has only 100 MB left")]
-    [InlineData("zk_avg_latency\t150.25", "warning  zk1:2181: its latest requests took 150.25 ms on average.")]
+    [InlineData("zk_connection_rejected\t7", "warning  zk1:2181: refused connections: 7.")]
+    [InlineData(
+        "zk_connection_rejected\t7\nseconds_since_refusal\t3600",
+        "warning  zk1:2181: refused connections: 7 in all, the last 60 min ago.")]
     [InlineData(
         "zk_open_file_descriptor_count\t900\nzk_max_file_descriptor_count\t1000",
         "warning  zk1:2181: 900 of 1000 file descriptors are in use.")]
@@ -42,6 +46,27 @@ public class DoctorTests
         var finding = Assert.Single(Judge(numbers));
         Assert.StartsWith(what, finding.ToString(), StringComparison.Ordinal);
         Assert.NotEmpty(finding.Advice);
+    }
+
+    [Theory]
+    [InlineData("zk_connection_rejected\t0"), InlineData("zk_connection_rejected\t7\nseconds_since_refusal\t3601")]
+    public void An_hour_without_refusals_is_no_finding(string numbers) => Assert.Empty(Judge(numbers));
+
+    [Theory]
+    [InlineData("latency", true, "its latest requests took 150.25 ms on average.")]
+    [InlineData("latency", false, "its requests took 150.25 ms on average, perhaps counted since its start.")]
+    [InlineData("fsynctime", true, "a write takes 150.25 ms to reach its disk.")]
+    [InlineData(
+        "fsynctime", false, "a write took 150.25 ms on average to reach its disk, perhaps counted since its start.")]
+    public void Only_an_average_in_a_servers_own_report_is_called_recent(string key, bool isOwnReport, string what)
+    {
+        var answer = new ServerAnswer("zk1", null, false, ServerRole.Standalone, "");
+        var numbers = new MonitorNumbers([($"zk_avg_{key}", 150.25)]);
+        var server = isOwnReport
+            ? SurveyedServer.Of(new OwnReport(answer, null, [], numbers.All, []))
+            : new SurveyedServer(answer) { Numbers = numbers };
+
+        Assert.Equal($"zk1: {what}", Assert.Single(new EnsembleState([server]).Findings).Finding.What);
     }
 
     [Fact]
