@@ -35,7 +35,7 @@ internal sealed class Tiers(IXunitTestAssembly assembly) : XunitTestFrameworkDis
     public static readonly string[] Extended =
     [
         "Admin.ConsoleBuildTests.An_open_page*", "Admin.ConsoleChoreTests.*", "Admin.ConsoleUndeleteTests.*",
-        "Admin.ConsoleCertificateTests.*", "Admin.FeedLimitTests.*",
+        "Admin.ConsoleCertificateTests.*", "Admin.FeedLimitTests.*", "Admin.MemberWarningTests.A_burst*",
         "Backups.Seeded*", "Backups.TemporaryAclTests.*",
         "Docs.OwnNamesTests.*", "Docs.Package*", "Docs.SecureSnippets.*",
         "Embedded.ContentionTests.*", "Embedded.GuestTests.*",

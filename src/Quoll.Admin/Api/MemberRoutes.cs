@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Quoll.Admin.Http;
@@ -25,7 +26,11 @@ internal sealed class MemberRoutes(AdminSubject subject)
     /// <summary>After a refused certificate, a server is not asked for this time (ms). It logs each refusal.</summary>
     private const int Pause = 60_000;
 
+    /// <summary>The most questions to one member at a time. They count towards its <c>maxClientCnxns</c>.</summary>
+    private const int MaxQuestions = 8;
+
     private readonly ServerQuestions _questions = new(tls: null);
+    private readonly ConcurrentDictionary<long, SemaphoreSlim> _turns = new();
     private readonly ConcurrentDictionary<string, (long Until, WordAnswer Answer)> _refusals = new();
     private readonly Lock _gate = new();
     private (long Until, ConnectionSecurity? Stores) _choice;
@@ -34,17 +39,51 @@ internal sealed class MemberRoutes(AdminSubject subject)
     public static ClientAddresses? PlainAddressesIn(ServerConfig config) =>
         config.Quorum.Ensemble is { } ensemble ? new(ensemble, usesTls: false, config.Listen.Port) : null;
 
+    /// <summary>True if the member probably has a plaintext port that this server can reach.</summary>
+    public static bool HasPlainPort(ServerConfig config, Member member)
+    {
+        // The guess is that the member listens as this server does. A port on loopback is then out of reach, so the
+        // guess is used only if the member has no TLS port either.
+        var plain = PlainAddressesIn(config)!;
+        var isLocal = config.Listen.Address is { } own && IPAddress.IsLoopback(own);
+        var isOutOfReach = isLocal && plain.IsGuess(member) && !ClientAddresses.IsLoopback(member.Addresses[0].Host);
+        return plain.Of(member) is not null && (!isOutOfReach || SecureAddressesIn(config).Of(member) is null);
+    }
+
     /// <param name="member">A member of this server's ensemble.</param>
     /// <param name="viewer">The identities of the user for whom this server asks.</param>
     public MemberRoute To(Member member, ProvedIdentity[] viewer)
     {
+        var route = Choose(member, viewer);
+        return route with { Questions = route.Questions with { Send = SendInTurnAsync } };
+
+        // A question's timeout begins with its turn, so a burst of viewers makes no member seem down.
+        async Task<WordAnswer> SendInTurnAsync(string server, string text, CancellationToken stop)
+        {
+            var turns = _turns.GetOrAdd(member.Id, _ => new SemaphoreSlim(MaxQuestions));
+            await turns.WaitAsync(stop);
+            try
+            {
+                return await route.Questions.Send(server, text, stop);
+            }
+            finally
+            {
+                turns.Release();
+            }
+        }
+    }
+
+    private static ClientAddresses SecureAddressesIn(ServerConfig config) =>
+        new(config.Quorum.Ensemble!, usesTls: true, config.Tls.Port);
+
+    private MemberRoute Choose(Member member, ProvedIdentity[] viewer)
+    {
         var config = subject.Configuration();
-        var plain = PlainAddressesIn(config)!;
+        var (plain, secure) = (PlainAddressesIn(config)!, SecureAddressesIn(config));
 
         // The empty parameter only tells the other server that advice for the shell would not help.
-        if (plain.Of(member) is not null)
+        if (HasPlainPort(config, member))
             return new(plain, _questions with { Wrap = question => Insert($"{Viewer.Key}=", question) });
-        var secure = new ClientAddresses(config.Quorum.Ensemble!, usesTls: true, config.Tls.Port);
         if (secure.Of(member) is null)
             return new(plain, _questions) { Obstacle = "its server.N entry has no usable client address" };
         if (Stores(secure.Of(config.Quorum.Self)) is not { } stores)
@@ -87,7 +126,8 @@ internal sealed class MemberRoutes(AdminSubject subject)
             var why = answer.HandshakeFailed
                 ? $"the TLS handshake failed: {answer.Why}"
                 : "it has closed the connection, and may have refused this server's certificate";
-            _refusals[server] = (Environment.TickCount64 + Pause, answer = new(null, why));
+            answer = answer with { Text = null, Why = why };
+            _refusals[server] = (Environment.TickCount64 + Pause, answer);
         }
 
         return answer;

@@ -86,6 +86,6 @@ internal sealed class ClientAddresses(EnsembleConfig ensemble, bool usesTls, int
         return isUsable ? (member.ClientHost, member.ClientPort) : default;
     }
 
-    private static bool IsLoopback(string host) =>
+    public static bool IsLoopback(string host) =>
         host is "localhost" or "::1" || host.StartsWith("127.", StringComparison.Ordinal);
 }

@@ -84,13 +84,15 @@ internal sealed class TlsSite : IAsyncDisposable
     public async Task StartUnderFirstAsync(Func<int, string[]> changesOf)
     {
         await StartAsync(changesOf);
-        var admin = FileWith(
-            $"zookeeper.client.secure=true\nzookeeper.ssl.keyStore.location={KeyOf("admin")}\n"
-            + $"zookeeper.ssl.trustStore.location={Trust}\nzookeeper.ssl.trustStore.type=PEM\n");
         await new QuollShell(string.Join(',', Enumerable.Reverse(Servers).Select(server => server.Address)))
-            .DoAsync("leader", "1", "--yes", "--client-configuration", admin);
+            .DoAsync("leader", "1", "--yes", "--client-configuration", ConfigurationOf("admin"));
         await UntilServingAsync();
     }
+
+    /// <summary>Returns the path of a new file for the shell's <c>--client-configuration</c>.</summary>
+    public string ConfigurationOf(string user) => FileWith(
+        $"zookeeper.client.secure=true\nzookeeper.ssl.keyStore.location={KeyOf(user)}\n"
+        + $"zookeeper.ssl.trustStore.location={Trust}\nzookeeper.ssl.trustStore.type=PEM\n");
 
     public Func<SslClientAuthenticationOptions> TlsOf(string user)
     {
