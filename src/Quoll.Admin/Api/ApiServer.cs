@@ -102,8 +102,9 @@ internal sealed class ApiServer : IDisposable
     private static HttpAnswer Answer<T>(int status, T answer, JsonTypeInfo<T> type) =>
         new(status, "application/json", JsonSerializer.Serialize(answer, type));
 
-    private static HttpAnswer Refuse(ApiException e) =>
-        Answer(e.Status, new ErrorAnswer(new Fault(e.Code, e.Message)) { Znode = e.Znode }, ApiJson.Default.ErrorAnswer);
+    private static HttpAnswer Refuse(ApiException e) => Answer(
+        e.Status, new ErrorAnswer(new Fault(e.Code, e.Message)) { Znode = e.Znode, NeedsTls = e.NeedsTls },
+        ApiJson.Default.ErrorAnswer);
 
     private static ApiRoute Get<T>(string topic, Clearance needs, Func<ApiRequest, Task<T>> read, JsonTypeInfo<T> type) =>
         new(HttpMethods.Get, topic, needs, async asked => Answer(await read(asked), type));

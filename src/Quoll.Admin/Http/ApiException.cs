@@ -14,11 +14,17 @@ internal sealed class ApiException(int status, string code, string text) : Excep
     /// <summary>The znode as it is now, if another client has changed it before.</summary>
     public ZnodeAnswer? Znode { get; private init; }
 
+    /// <inheritdoc cref="ErrorAnswer.NeedsTls"/>
+    public bool? NeedsTls { get; private init; }
+
     public static ApiException BadRequest(string text) => new(StatusCodes.Status400BadRequest, "bad-request", text);
 
     public static ApiException NoNode(string path) => new(StatusCodes.Status404NotFound, "no-node", $"There is no {path}.");
 
     public static ApiException NoAuth(string text) => new(StatusCodes.Status403Forbidden, "no-auth", text);
+
+    public static ApiException NoAuthWithoutTls(string text) =>
+        new(StatusCodes.Status403Forbidden, "no-auth", text) { NeedsTls = true };
 
     public static ApiException NoMemory() =>
         new(StatusCodes.Status503ServiceUnavailable, "busy", $"The request is refused because {AnswerMemory.Refusal}");

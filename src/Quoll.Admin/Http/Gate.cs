@@ -81,7 +81,7 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
         if (caller is { IsOwnMachine: false, IsSuperUser: false } && !HasClientPortFor(caller))
         {
             // A wrong password of the superuser shows only here.
-            if (caller.Identities.Any(identity => identity.Scheme == "digest"))
+            if (caller.Viewer is null && caller.Identities.Any(identity => identity.Scheme == "digest"))
             {
                 OnFailed(caller, "digest", caller.User, "these are not the superuser's credentials. "
                     + "Other users must connect to the server's clientPortAddress");
@@ -103,7 +103,9 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
         if (_access.Admits(caller.Identities))
             return;
         var schemes = string.Join(" or ", options.EnforcedAuthSchemes);
-        if (caller.HasUser)
+
+        // The user of another server's console has tried no login here.
+        if (caller is { HasUser: true, Viewer: null })
             OnFailed(caller, schemes, caller.User, $"the credentials are not valid for {schemes}");
         throw ApiException.NoAuth(
             $"Authentication required: sign in with valid {schemes} credentials.");
@@ -185,8 +187,7 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
     private void CheckTls(Caller caller)
     {
         if (DemandOfTls(caller) is { } demand)
-            throw ApiException.NoAuth(
-                $"Access to znodes requires {demand}.");
+            throw ApiException.NoAuthWithoutTls($"Access to znodes requires {demand}.");
     }
 
     // Null if the caller could use the port without TLS, or has what the secure one demands.
@@ -199,9 +200,13 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
             return caller.IsPrivate ? null : "HTTPS (admin.forceHttps), because the client port requires TLS";
         if (caller.HasCertificate)
             return null;
-        return config.Admin.Http.Tls?.Demand == CertificateDemand.Optional
-            ? "HTTPS with a trusted client certificate, because the client port requires one"
-            : "a client certificate (admin.needClientAuth), because the client port requires one";
+        if (config.Admin.Http.Tls?.Demand == CertificateDemand.Optional)
+            return "HTTPS with a trusted client certificate, because the client port requires one";
+
+        // On loopback, a port that offers HTTPS asks for a certificate, and still answers probes that have none.
+        var isLocal = config.Admin.Http.Address is { } address && IPAddress.IsLoopback(address);
+        var key = isLocal && config.Listen.Port is null ? "admin.portUnification" : "admin.needClientAuth";
+        return $"a client certificate ({key}), because the client port requires one";
     }
 
     private bool HasClientPortFor(Caller caller)

@@ -15,6 +15,9 @@ internal sealed class ViewGuard(AdminSubject subject)
 {
     private const string Owners = "the superuser and users with all permissions on /";
 
+    private const string Unrecognized = "it has not recognized the asking server: both need the same "
+        + "sessionSecretFile, and clocks that differ by less than a minute";
+
     /// <summary>The sender, with the identities of its session's connection if it shows that one's pass.</summary>
     public async Task<(Caller Caller, bool HasPass)> IdentifyAsync(ViewQuestion question, long? session, long? pass)
     {
@@ -35,6 +38,18 @@ internal sealed class ViewGuard(AdminSubject subject)
     /// <summary>Returns null if the caller may ask.</summary>
     public async Task<string?> WhyRefusedAsync(ViewQuestion question, Caller caller)
     {
+        // After an invalid proof, the rules have judged the asking server, and say nothing about its viewer.
+        var why = await ApplyRulesAsync(question, caller);
+        return why is not null && question.Proof == Proof.Invalid ? Unrecognized : why;
+    }
+
+    /// <summary>True if the caller could read the members in a session, whose id also shows the server's.</summary>
+    public async Task<bool> MayReadConfigAsync(Caller caller) => IsAdmitted(caller) && await subject.Loop.AskAsync(
+        peer => peer.Introspection.Tree.Find(Database.ConfigPath) is not 0 and var config
+            && peer.Introspection.MayUse(config, Permissions.Read, caller.Identities));
+
+    private async Task<string?> ApplyRulesAsync(ViewQuestion question, Caller caller)
+    {
         var revoked = subject.Revoked.InForce;
         if (caller is { Viewer: { } viewer, HasCertificate: true } && viewer.Revoked != revoked.Fingerprint)
             return "it has another list of revoked certificates (revokedCertificatesFile), which may name yours";
@@ -45,22 +60,20 @@ internal sealed class ViewGuard(AdminSubject subject)
             return why + AdviceFor(question);
         if (!IsAdmitted(caller))
             return $"it answers only users who have logged in{AdviceFor(question)}";
-        return readsRoot ? null : "it answers only users who may read the root znode";
+        if (readsRoot)
+            return null;
+        return IsFromConsole(question)
+            ? "not everyone may read the root znode, and a console does not pass on your name"
+            : "it answers only users who may read the root znode";
     }
 
-    /// <summary>True if the caller could read the members in a session, whose id also shows the server's.</summary>
-    public async Task<bool> MayReadConfigAsync(Caller caller) => IsAdmitted(caller) && await subject.Loop.AskAsync(
-        peer => peer.Introspection.Tree.Find(Database.ConfigPath) is not 0 and var config
-            && peer.Introspection.MayUse(config, Permissions.Read, caller.Identities));
+    private static bool IsFromConsole(ViewQuestion question) =>
+        question.Line.Contains($"?{Viewer.Key}=", StringComparison.Ordinal);
 
     private string AdviceFor(ViewQuestion question) => question switch
     {
-        { Proof: Proof.Invalid } =>
-            ". It has not recognized the asking server: both need the same sessionSecretFile, and clocks that differ "
-            + "by less than a minute",
-
         // The user of a console cannot pass options to the other servers.
-        _ when question.Line.Contains($"?{Viewer.Key}=", StringComparison.Ordinal) => "",
+        _ when IsFromConsole(question) => "",
         _ when subject.Configuration().Peer.HasOnlySuperSubject =>
             ". Use --client-configuration with the certificate of such a user",
         _ => ". Use --auth to log in as such a user",

@@ -13,6 +13,10 @@ internal sealed record ErrorAnswer(Fault Error)
     /// <summary>The znode as it is now, if another client has changed it before.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ZnodeAnswer? Znode { get; init; }
+
+    /// <summary>True if the caller lacks HTTPS or a client certificate, so that no password can help.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? NeedsTls { get; init; }
 }
 
 internal sealed record Fault(string Code, string Text);

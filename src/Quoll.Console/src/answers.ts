@@ -78,6 +78,7 @@ export interface Ensemble {
 export interface ErrorAnswer {
   error: Fault;
   znode?: Znode;
+  needsTls?: boolean;
 }
 
 export interface EventAnswer {

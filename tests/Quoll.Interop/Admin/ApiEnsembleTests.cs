@@ -72,7 +72,8 @@ public sealed class ApiEnsembleTests : IAsyncLifetime
         await client.SetAclAsync("/", [new AclEntry(Permissions.All, "digest", "ann:K9oyZ1vl5+2n+5q0bRXbJLJeZjM=")]);
         _api.User = $"digest super:{ServerProcess.SuperPassword}";
 
-        var unasked = await UntilUnaskedAsync(Second, "it answers only users who may read the root znode");
+        var unasked = await UntilUnaskedAsync(
+            Second, "not everyone may read the root znode, and a console does not pass on your name");
         Assert.Equal($"http://127.0.0.1:{_ports[1]}", Text(unasked, "console"));
     }
 

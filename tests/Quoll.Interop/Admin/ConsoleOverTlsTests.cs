@@ -254,7 +254,8 @@ public sealed class ConsoleOverTlsTests : IAsyncDisposable
         await _site.UntilAsync("ensemble", answer => answer.List("servers").Count == 3, user: "app");
         foreach (var caller in (WebCaller[])[untrusted, anonymous, plain, elsewhere])
         {
-            Assert.Equal(403, await caller.StatusAsync("/api/v1/overview"));
+            var (status, text) = await caller.AskAsync("/api/v1/overview");
+            Assert.Equal((403, true), (status, JsonElement.Parse(text).GetProperty("needsTls").GetBoolean()));
             Assert.Equal(200, await caller.StatusAsync("/commands/ruok"));
         }
     }

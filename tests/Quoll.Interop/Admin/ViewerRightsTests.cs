@@ -88,12 +88,13 @@ public sealed class ViewerRightsTests : IAsyncDisposable
             ViewCaller.Sign(question, 2, minutesAgo: 3),
             ViewCaller.Sign(question, 2).Replace("clients", "servers", StringComparison.Ordinal),
             ViewCaller.Sign(question, 2) + "&limit=1",
-            ViewCaller.Sign($"changes?{ViewCaller.Superuser}&after=0x0&follow=false", 2),
         ];
+        var feed = ViewCaller.Sign($"changes?{ViewCaller.Superuser}&after=0x0&follow=false", 2);
 
         Assert.Matches("^{\"total\"", await asked.AskAsync(ViewCaller.Sign(question, 2), key));
         foreach (var line in wrong)
-            Assert.Matches(Refused, await asked.AskAsync(line, key));
+            Assert.Matches("^it has not recognized the asking server", await asked.AskAsync(line, key));
+        Assert.Matches(Refused, await asked.AskAsync(feed, key));
         Assert.StartsWith("[", await asked.SendAsync(ViewCaller.Sign("hist?", 2), key), StringComparison.Ordinal);
         foreach (var word in (string[])["hist", ViewCaller.Sign("hist?", 3), ViewCaller.Sign("mntr?", 2)])
             Assert.Matches("not in the whitelist", await asked.SendAsync(word, key));

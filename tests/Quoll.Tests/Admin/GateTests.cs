@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Logging.Testing;
 using Quoll.Admin.Http;
 using Quoll.Server.Clients;
 using Quoll.Server.Config;
@@ -114,6 +115,39 @@ public sealed class GateTests
         Assert.Equal("ann", signIns.Find(signIns.Add("ann", isKnown: true, [])).User);
         var valid = tokens.Count(token => Record.Exception(() => signIns.Find(token)) is null);
         Assert.Equal(isKnown ? SignIns.Max - 2 : SignIns.Max, valid);
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1", "admin.portUnification"), InlineData("10.0.0.1", "admin.needClientAuth")]
+    public void A_caller_without_a_certificate_learns_the_key_that_suits_the_admin_port(string address, string key)
+    {
+        var usual = new ServerConfig();
+        var gate = GateOf(usual with
+        {
+            Listen = new() { Port = null },
+            Tls = new() { Port = 2281, Clients = new TlsOptions("ssl.") { Demand = CertificateDemand.Need } },
+            Admin = usual.Admin with { Http = usual.Admin.Http with { Address = IPAddress.Parse(address) } },
+        });
+
+        var refusal = Assert.Throws<ApiException>(() => gate.Admit(gate.Identify(Request(Near, null, null))));
+
+        Assert.StartsWith(
+            $"Access to znodes requires a client certificate ({key})", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("10.0.0.1", true), InlineData("10.9.0.1", true)]
+    [InlineData("10.0.0.1", false), InlineData("10.9.0.1", false)]
+    public void The_refused_user_of_another_servers_console_is_no_failed_login(string clientAddress, bool isViewer)
+    {
+        var log = new FakeLogger();
+        var config = new ServerConfig { Listen = new() { Port = 2181, Address = IPAddress.Parse(clientAddress) } };
+        var gate = new Gate(() => config, config.Peer with { EnforcedAuthSchemes = ["sasl"] }, new RefusalLog(log));
+        var caller = gate.Identify(Request(Far, new HttpsConnection(null), "digest ann:secret"));
+
+        Assert.Throws<ApiException>(() => gate.Admit(caller with { Viewer = isViewer ? new(["digest"], "") : null }));
+
+        Assert.Equal(isViewer ? 0 : 1, log.Collector.Count);
     }
 
     private static Gate GateOf(ServerConfig config) => new(() => config, config.Peer, new RefusalLog(NullLogger.Instance));
