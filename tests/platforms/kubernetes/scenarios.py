@@ -252,6 +252,8 @@ def console(zk: Release) -> None:
     issue(zk, "old")
     issue(zk, "foreign")
     _upgrade_chart_and_then_image(zk)
+    zk.follow("quoll setAcl /")
+    assert "cdrwa" not in zk.inside(0, "quoll getAcl /")
     issue_for_browser(zk, "old")
     zk.follow("openssl pkcs12")
     zk.variables["NAMESPACE"] = zk.namespace
