@@ -39,6 +39,17 @@ public sealed class JobControl
     }
 
     /// <summary>
+    /// Reads the job's recent runs, newest first: the latest ten, and the latest five that did not succeed, as far as
+    /// they fit into 4 KB. The list can lack runs, so do not decide by it whether some work was done.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The job has no readable record.</exception>
+    public async Task<IReadOnlyList<JobRunInfo>> GetRunsAsync(CancellationToken cancellationToken = default)
+    {
+        var (record, _) = await ReadRecordAsync(cancellationToken).ConfigureAwait(false);
+        return JobRunList.Of(record);
+    }
+
+    /// <summary>
     /// Keeps further runs from starting until <see cref="ResumeAsync"/>. A run in progress continues. The scheduled
     /// times of the pause are skipped. This needs no running instance, and may be repeated.
     /// </summary>

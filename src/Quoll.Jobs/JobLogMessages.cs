@@ -46,12 +46,16 @@ internal static partial class JobLogMessages
     [LoggerMessage(6, LogLevel.Information, "Job {Path} starts its run for {Due:u}, attempt {Attempt}")]
     public static partial void Starts(this ILogger logger, string path, DateTimeOffset due, int attempt);
 
-    [LoggerMessage(7, LogLevel.Information, "Job {Path} succeeded in its run for {Due:u}, attempt {Attempt}")]
-    public static partial void Succeeded(this ILogger logger, string path, DateTimeOffset due, int attempt);
+    [LoggerMessage(7, LogLevel.Information,
+        "Job {Path} succeeded in its run for {Due:u}, attempt {Attempt} (after {Seconds:0.000} s)")]
+    public static partial void Succeeded(
+        this ILogger logger, string path, DateTimeOffset due, int attempt, double seconds);
 
-    [LoggerMessage(8, LogLevel.Error, "Job {Path} failed in its run for {Due:u}, attempt {Attempt}: {Why}")]
+    [LoggerMessage(8, LogLevel.Error,
+        "Job {Path} failed in its run for {Due:u}, attempt {Attempt}: {Why} (after {Seconds:0.000} s)")]
     public static partial void Failed(
-        this ILogger logger, Exception? error, string path, DateTimeOffset due, int attempt, string? why);
+        this ILogger logger, Exception? error, string path, DateTimeOffset due, int attempt, string? why,
+        double seconds);
 
     [LoggerMessage(9, LogLevel.Warning, "Job {Path} was interrupted in its run for {Due:u}, attempt {Attempt}: {Why}")]
     public static partial void Interrupted(
@@ -94,7 +98,8 @@ internal static partial class JobLogMessages
 
     [LoggerMessage(19, LogLevel.Warning,
         "Job {Path} joins its election, although the application has not finished starting after two minutes. Check "
-        + "whether a hosted service does long work in StartAsync")]
+        + "whether a hosted service does long work in StartAsync. If the job needs that work, register the job after "
+        + "that service, or do the work before you call Run")]
     public static partial void JoinsBeforeStart(this ILogger logger, string path);
 
     [LoggerMessage(20, LogLevel.Warning,
@@ -106,4 +111,9 @@ internal static partial class JobLogMessages
         "The record of job {Path} was replaced by an older one, as after a restore. Its leader writes the newer one "
         + "again, so that the run for {Due:u} is not repeated")]
     public static partial void RecordWentBack(this ILogger logger, string path, DateTimeOffset due);
+
+    [LoggerMessage(22, LogLevel.Warning,
+        "Job {Path} keeps no list of recent runs while this instance leads, because a quota has less than 8 KB to "
+        + "spare. The runs go on. To get the list back, raise the quota, and restart this instance")]
+    public static partial void RunListDropped(this ILogger logger, string path);
 }

@@ -1,5 +1,7 @@
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Unicode;
 
 namespace Quoll.Jobs;
 
@@ -27,6 +29,10 @@ internal sealed record JobRecord
 
     public JobRun? Last { get; init; }
 
+    /// <summary>The JSON of <see cref="JobRunList"/>. As text, a damaged list leaves the record readable.</summary>
+    [JsonConverter(typeof(RawJsonConverter))]
+    public string? Runs { get; init; }
+
     [JsonIgnore]
     public bool IsPaused => Format == PausedFormat;
 
@@ -44,6 +50,9 @@ internal sealed record JobRecord
     /// <exception cref="InvalidDataException">The data has another format, or is no record.</exception>
     public static JobRecord Read(ReadOnlySpan<byte> data)
     {
+        // Free text only informs operators, so a byte of another encoding, as after an edit, must not stop the job.
+        if (!Utf8.IsValid(data))
+            data = Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(data));
         try
         {
             // Another format may give the same fields other types.
@@ -102,6 +111,7 @@ internal sealed record JobRun
 
     /// <summary>
     /// The start plus the run's timeout, if it has one. A run that hangs stores no outcome, so only this reveals it.
+    /// Other hosts compare it with their own clocks, so it counts from the leader's time if the server's is behind.
     /// </summary>
     public DateTimeOffset? Deadline { get; init; }
 
@@ -125,7 +135,7 @@ internal sealed record JobRun
     {
         Ended = now,
         Outcome = result.Outcome,
-        Detail = result.Detail is { Length: > MaxDetail } text ? $"{text[..(MaxDetail - 3)]}..." : result.Detail,
+        Detail = result.Detail is { } text ? JobResult.Cut(text, MaxDetail) : null,
     };
 }
 

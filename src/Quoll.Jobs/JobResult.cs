@@ -22,4 +22,34 @@ internal sealed record JobResult(JobOutcome Outcome, string? Detail)
     public static JobResult OfExitCode(int code) => code == 0
         ? Succeeded
         : new JobResult(JobOutcome.Failed, string.Create(CultureInfo.InvariantCulture, $"exit code {code}"));
+
+    /// <summary>Names the innermost exception, too. A long outer message must not push it out of the record.</summary>
+    public static JobResult OfException(Exception error)
+    {
+        var (text, cause) = ($"{error.GetType().Name}: {MessageOf(error)}", error);
+        while (cause.InnerException is { } inner)
+            cause = inner;
+        var why = cause == error ? null : MessageOf(cause);
+        if (why is null || Cut(text, JobRun.MaxDetail).Contains(why, StringComparison.Ordinal))
+            return new JobResult(JobOutcome.Failed, text);
+        var end = Cut($" ---> {cause.GetType().Name}: {why}", JobRun.MaxDetail / 2);
+        return new JobResult(JobOutcome.Failed, Cut(text, JobRun.MaxDetail - end.Length) + end);
+    }
+
+    public static string Cut(string text, int maxLength) =>
+        text.Length > maxLength ? $"{text[..(maxLength - 3)]}..." : text;
+
+    private static string? MessageOf(Exception error)
+    {
+        try
+        {
+            return error.Message;
+        }
+#pragma warning disable CA1031 // Message is the application's code. If it throws, the run has still only failed.
+        catch (Exception)
+#pragma warning restore CA1031
+        {
+            return null;
+        }
+    }
 }

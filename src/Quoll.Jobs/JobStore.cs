@@ -12,6 +12,12 @@ namespace Quoll.Jobs;
 /// </summary>
 internal sealed class JobStore(ZooKeeperClient client, JobPlan plan, LockHandle leadership, ILogger logger)
 {
+    /// <summary>After a trial write, the list of runs may grow by this many bytes without another one.</summary>
+    private const int GrowthPerTrial = 512;
+
+    /// <summary>The part of a quota that the list of runs leaves for all other writes.</summary>
+    private static readonly byte[] QuotaReserve = new byte[8192];
+
     private readonly ZooKeeperClient _client = client.InSession(leadership.Session);
     private readonly TimeProvider _clock = client.Options.TimeProvider;
     private readonly RetryPauses _pauses = new(client);
@@ -23,6 +29,7 @@ internal sealed class JobStore(ZooKeeperClient client, JobPlan plan, LockHandle 
     private Protocol.Records.Stat? _stat;   // null while the server has no record
     private long _lastRequest;   // a request is known by its czxid
     private long _ignoredRequest;
+    private int? _roomForRuns = 0;   // the list's longest length without a trial write; null once a quota was full
 
     /// <summary>The server's time, continued by the monotonic clock since <see cref="ReadClockAsync"/>.</summary>
     public DateTimeOffset Now =>
@@ -78,14 +85,16 @@ internal sealed class JobStore(ZooKeeperClient client, JobPlan plan, LockHandle 
     }
 
     /// <summary>
-    /// Replaces the record that was read or written last. False after a conflict or a lost reply: the next read then
-    /// shows whether the write was applied.
+    /// Replaces the record that was read or written last, and puts its last run into its list of runs. False after a
+    /// conflict, a lost reply, or a refusal that the next write avoids: the next read then shows whether the write was
+    /// applied.
     /// </summary>
     /// <param name="record">The new record.</param>
     /// <param name="takesRequest">Delete the request for a run in the same transaction.</param>
     /// <param name="cancellation">Ends the wait.</param>
     public async Task<bool> TryWriteAsync(JobRecord record, bool takesRequest, CancellationToken cancellation)
     {
+        record = record with { Runs = _roomForRuns is null ? null : JobRunList.After(_known, record.Last) };
         if (record == _stored)
             return true;
         var write = new Transaction();
@@ -95,18 +104,26 @@ internal sealed class JobStore(ZooKeeperClient client, JobPlan plan, LockHandle 
             write.Set(plan.RecordPath, record.ToBytes(), _stat.Value.Version);
         if (takesRequest)
             write.Delete(plan.RequestPath);
+        var room = AddTrialWrite(write, record.Runs);
         try
         {
             _unconfirmed = record;
             var results = await leadership.Fenced.CommitAsync(write, cancellation).ConfigureAwait(false);
             (_known, _stored, _stat, _unconfirmed) = (record, record, results[0].Stat ?? default, null);
+            _roomForRuns = room;
             return true;
         }
-        catch (TransactionFailedException e) when (e is { Error: ErrorCode.NoAuth, FailedIndex: 1 })
+        catch (TransactionFailedException e) when (e is { Error: ErrorCode.NoAuth, FailedIndex: 1 } && takesRequest)
         {
             // The scheduled runs do not need this permission, and must go on.
             logger.RequestIgnored(plan.Path);
             _ignoredRequest = _lastRequest;
+            return false;
+        }
+        catch (ZooKeeperException e) when (e.Error == ErrorCode.QuotaExceeded && record.Runs is not null)
+        {
+            logger.RunListDropped(plan.Path);
+            _roomForRuns = null;
             return false;
         }
         catch (ZooKeeperException e) when (IsConflict(e) || Retry.Passes(e))
@@ -151,6 +168,18 @@ internal sealed class JobStore(ZooKeeperClient client, JobPlan plan, LockHandle 
             return;
         Task changed = Task.WhenAny(recordWatch.Changed, (requestWatch ?? recordWatch).Changed);
         await changed.WaitAsync(left, _clock, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    // A list that fills a quota would block a pause, another job, or the application's own writes. A client may not be
+    // allowed to read the quota, so the transaction tries it: it stores the reserve in the election's znode, whose data
+    // is unused, and takes it out again. If the reserve does not fit, the server refuses the whole transaction. Returns
+    // the room that the list has if the transaction succeeds.
+    private int? AddTrialWrite(Transaction write, string? runs)
+    {
+        if (runs is null || runs == _stored?.Runs || runs.Length <= _roomForRuns)
+            return _roomForRuns;
+        write.Set(plan.LeaderPath, QuotaReserve).Set(plan.LeaderPath, "");
+        return runs.Length + GrowthPerTrial;
     }
 
     // Within a term, only the leader changes the last run. It may go back itself, as when it gives up a claimed run.

@@ -61,7 +61,7 @@ internal sealed class JobTerm(
 
         // No run starts before its time by either clock, because a job may ask its host for the date.
         var isRequested = await _store.HasRequestAsync(over).ConfigureAwait(false);
-        var step = new Step(record, now, ownTime < now ? ownTime : now, isRequested);
+        var step = new Step(record, now, ownTime, isRequested);
         return record.Next <= step.Present
             ? await HandleOwedAsync(step, over).ConfigureAwait(false)
             : await RunOrSleepAsync(step, over).ConfigureAwait(false);
@@ -191,7 +191,7 @@ internal sealed class JobTerm(
         By = Identity,
         Token = leadership.FencingToken,
         Started = step.Now,
-        Deadline = step.Now + plan.RunTimeout,
+        Deadline = step.Latest + plan.RunTimeout,
         Outcome = JobOutcome.Running,
         FailuresBefore = step.Record.Failures,
     };
@@ -201,7 +201,15 @@ internal sealed class JobTerm(
     /// <summary>What the leader has read at the beginning of a step.</summary>
     /// <param name="Record">The stored record.</param>
     /// <param name="Now">The server's time.</param>
-    /// <param name="Present">The earlier of that and this host's time.</param>
+    /// <param name="OwnTime">This host's time.</param>
     /// <param name="IsRequested">An operator waits for a run.</param>
-    private readonly record struct Step(JobRecord Record, DateTimeOffset Now, DateTimeOffset Present, bool IsRequested);
+    private readonly record struct Step(JobRecord Record, DateTimeOffset Now, DateTimeOffset OwnTime, bool IsRequested)
+    {
+        /// <summary>The earlier of the two times.</summary>
+        public DateTimeOffset Present => OwnTime < Now ? OwnTime : Now;
+
+        /// <summary>The later of the two times, in whole milliseconds like all times of the record.</summary>
+        public DateTimeOffset Latest =>
+            OwnTime < Now ? Now : DateTimeOffset.FromUnixTimeMilliseconds(OwnTime.ToUnixTimeMilliseconds());
+    }
 }

@@ -17,11 +17,12 @@ internal sealed class JobWorker(
         var began = clock.GetTimestamp();
         logger.Starts(plan.Path, run.Due, run.Attempt);
         var (result, error) = await WorkAsync(run).ConfigureAwait(false);
-        Telemetry.OnJobRun(plan.Path, JobResult.NameOf(result.Outcome), clock.GetElapsedTime(began));
+        var took = clock.GetElapsedTime(began);
+        Telemetry.OnJobRun(plan.Path, JobResult.NameOf(result.Outcome), took);
         if (result.Outcome == JobOutcome.Succeeded)
-            logger.Succeeded(plan.Path, run.Due, run.Attempt);
+            logger.Succeeded(plan.Path, run.Due, run.Attempt, took.TotalSeconds);
         else if (result.Outcome == JobOutcome.Failed)
-            logger.Failed(error, plan.Path, run.Due, run.Attempt, result.Detail);
+            logger.Failed(error, plan.Path, run.Due, run.Attempt, result.Detail, took.TotalSeconds);
         else
             logger.Interrupted(error, plan.Path, run.Due, run.Attempt, result.Detail);
         return result;
@@ -53,7 +54,7 @@ internal sealed class JobWorker(
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            result = new JobResult(JobOutcome.Failed, $"{e.GetType().Name}: {e.Message}");
+            result = JobResult.OfException(e);
             error = e is OperationCanceledException && hold.IsLost ? null : e;
         }
 

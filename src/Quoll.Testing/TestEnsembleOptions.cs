@@ -87,10 +87,14 @@ public sealed record TestEnsembleOptions
         OrderlyStop = true,
     };
 
+    /// <summary>The server's key <c>enforceQuota</c>, for the tests of Quoll's own libraries.</summary>
+    internal bool EnforceQuota { get; init; }
+
     internal PeerOptions ForServer(long id, EnsembleConfig? config) => new()
     {
         Seed = ((ulong)(uint)Seed << 8) + (ulong)id,
         ServerId = id,
+        EnforceQuota = EnforceQuota,
         Ensemble = config,
         TickTime = (int)TickTime.TotalMilliseconds,
         MinSessionTimeout = (int)MinSessionTimeout.TotalMilliseconds,

@@ -1,6 +1,8 @@
 using System.Text.Json.Nodes;
 using Quoll.Client;
 using Quoll.Interop.Clients;
+using Quoll.Interop.Security;
+using Quoll.Interop.Servers;
 using static Quoll.Interop.Jobs.CronControlTests;
 using static Quoll.Interop.Jobs.CronScene;
 
@@ -71,7 +73,8 @@ public sealed class ReleasedCopyTests
         using var current = scene.Start("echo begun; read line", "--run-timeout", "1h");
         await current.ExpectAsync("begun");
         var running = await scene.UntilOutcomeAsync("running");
-        Assert.Equal(((DateTime)running["started"]!).AddHours(1), (DateTime)running["deadline"]!);
+        Assert.InRange(
+            (DateTime)running["deadline"]!, ((DateTime)running["started"]!).AddHours(1), DateTime.UtcNow.AddHours(1));
         using var old = StartOld(scene, "@yearly", "echo ran");
 
         Assert.Equal(0, RunOld(scene).ExitCode);
@@ -103,6 +106,38 @@ public sealed class ReleasedCopyTests
 
         var status = (await scene.Shell.RunAsync("cron", Job, "-o", "json")).Printed[0];
         Assert.Contains("\"alerts\":[\"interrupted\"]", status);
+    }
+
+    [Fact]
+    public async Task Both_versions_lead_in_turn_on_the_ensemble_of_init_and_the_list_marks_each_gap()
+    {
+        await using var ensemble = new InitEnsemble();
+        await ensemble.StartAsync("app");
+        using var job = new MixedJob(ensemble);
+        var (old, current) = (Released, ServerCommand.QuollProgram);
+        job.Start(current);
+        await job.UntilRunsByAsync(current);
+        job.Start(old);
+        await job.ControlAsync(by: old, leader: current);
+
+        // A leader resigns after a failure.
+        await job.FailOnceAsync();
+        await job.UntilRunsByAsync(old);
+        await job.ControlAsync(by: current, leader: old);
+        await job.KillDuringRunAsync(old);
+        await job.UntilRunsByAsync(current);
+        job.Start(old);
+        await job.KillDuringRunAsync(current);
+        await job.UntilRunsByAsync(old);
+        job.Start(current);
+        await job.StopAsync(old);
+        await job.UntilRunsByAsync(current);
+        await job.StopAsync(current);
+
+        var runs = job.CheckRuns();
+        Assert.Contains(runs, run => (string?)run["detail"] == "exit code 3");
+        Assert.InRange(runs.Count(run => (string?)run["outcome"] == "interrupted"), 2, 5);
+        Assert.True(job.HasSeenGapAmongLatest);
     }
 
     private static CommandRun RunOld(CronScene scene, params string[] flags) =>

@@ -8,8 +8,8 @@ namespace Quoll.Simulator.Programs;
 
 /// <summary>
 /// Processes share three scheduled jobs, and pause, resume and start the third. No attempt at a scheduled time starts
-/// twice, after a later one, or during a pause. A run starts only under the lock, and is in the record. Without faults,
-/// all jobs go on, and skip no time.
+/// twice, after a later one, or during a pause. A run starts only under the lock, and is in the record. Each record
+/// lists exactly the recent runs, and marks each gap. Without faults, all jobs go on, and skip no time.
 /// </summary>
 internal sealed class JobProgram(Simulation simulation) : IProgram
 {
@@ -59,6 +59,9 @@ internal sealed class JobProgram(Simulation simulation) : IProgram
                 .ToList();
             foreach (var (before, after) in records.Zip(records.Skip(1)))
                 CheckPause(plan, before, after);
+            var history = new JobRunHistory();
+            if (records.Select(history.Check).FirstOrDefault(fault => fault is not null) is { } wrongList)
+                simulation.Report($"{plan.RecordPath} {wrongList}");
             var stored = records.ConvertAll(record => record.Last);
             foreach (var run in job.Starts.Where(run => !stored.Contains(run)))
                 simulation.Report($"{plan.Path} started {NameOf(run)} without storing it");

@@ -73,6 +73,8 @@ public sealed class JobSnippets
         JobStatus status = await control.RunNowAsync();
 
         Assert.Equal(status.LastDue, await host.Services.GetRequiredService<Mailer>().Sent);
+        IReadOnlyList<JobRunInfo> runs = await new JobControl(client, "/jobs/report").GetRunsAsync();
+        Assert.Equal(status.LastDue, Assert.Single(runs).Due);
         Assert.Equal(new TimeSpan(17, 30, 0), status.Next?.TimeOfDay);
         await host.StopAsync();
     }

@@ -168,7 +168,9 @@ public sealed class JobHostTests
         scene.AdvanceTo("02:31:50");
 
         await story.Began.Task.WaitAsync(Patience);
-        Assert.Contains("has not finished starting", Assert.Single(await log.UntilAsync("its next run is at")));
+        Assert.Matches(
+            "has not finished starting.* register the job after that service",
+            Assert.Single(await log.UntilAsync("its next run is at")));
         endOfStart.SetResult();
         await starting;
         await host.StopAsync().WaitAsync(Patience);

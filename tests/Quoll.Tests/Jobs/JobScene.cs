@@ -36,7 +36,12 @@ internal sealed class JobScene : IAsyncDisposable
     public static async Task<JobScene> StartAsync()
     {
         var clock = new TestClock(At("02:29:50"));
-        var options = new TestEnsembleOptions { TimeProvider = clock, TickTime = TimeSpan.FromSeconds(2) };
+        var options = new TestEnsembleOptions
+        {
+            TimeProvider = clock,
+            TickTime = TimeSpan.FromSeconds(2),
+            EnforceQuota = true,
+        };
         var scene = new JobScene(clock, await TestEnsemble.StartAsync(options));
         await scene.Admin.GetSessionAsync();
         return scene;
@@ -63,9 +68,9 @@ internal sealed class JobScene : IAsyncDisposable
     /// <summary>Starts a copy, and lets it join the election.</summary>
     public JobCopy Start(
         string name, string schedule = Daily, JobWork? work = null, JobOptions? options = null,
-        Func<ZooKeeperClientOptions, ZooKeeperClientOptions>? configure = null)
+        Func<ZooKeeperClientOptions, ZooKeeperClientOptions>? configure = null, string path = Path)
     {
-        var plan = JobPlan.Create(Path, schedule, options ?? new JobOptions());
+        var plan = JobPlan.Create(path, schedule, options ?? new JobOptions());
         var copy = new JobCopy(Zk.CreateClient(configure), plan, name, (run, leadership, cancellation) =>
         {
             _starts.Add($"{name}: {run.Due:HH:mm} #{run.Attempt} at {Clock.GetUtcNow():HH:mm:ss}");

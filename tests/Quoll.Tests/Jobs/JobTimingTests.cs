@@ -186,6 +186,30 @@ public sealed class JobTimingTests
         Assert.Equal(["a: 02:30 #1 at 02:32:00", "a: 02:31 #1 at 02:33:00", "a: 02:32 #1 at 02:34:00"], scene.Starts);
     }
 
+    // The operator's clock agrees with the leader's. The server's clock is behind both, or ahead of both.
+    [Theory]
+    [InlineData(45, "02:30:30", "02:30:31")]
+    [InlineData(290, "02:30:30", "02:30:31")]
+    [InlineData(-45, "02:32:00", "02:32:01")]
+    public async Task A_run_is_not_overdue_before_its_timeout_whatever_the_servers_clock_shows(
+        int seconds, string healthyUntil, string overdueAt)
+    {
+        await using var scene = await StartAsync();
+        var clock = new ShiftedClock(scene.Clock, TimeSpan.FromSeconds(seconds));
+        await scene.StoreAsync(At("02:30"));
+        JobWork deaf = (run, leadership, _) => scene.Takes(100)(run, leadership, CancellationToken.None);
+        var limited = new JobOptions { RunTimeout = TimeSpan.FromSeconds(30) };
+        scene.Start("a", work: deaf, options: limited, configure: options => options with { TimeProvider = clock });
+        await using var client = scene.Zk.CreateClient(options => options with { TimeProvider = clock });
+        var control = new JobControl(client, JobScene.Path);
+
+        scene.AdvanceTo(healthyUntil);
+        Assert.True(await control.GetStatusAsync() is { IsRunning: true, Alerts: [] });
+        scene.AdvanceTo(overdueAt);
+        Assert.Equal(["overdue"], (await control.GetStatusAsync()).Alerts);
+        scene.AdvanceTo("02:33:00");
+    }
+
     [Fact]
     public async Task After_the_clocks_were_set_back_by_less_than_an_hour_no_time_runs_again()
     {

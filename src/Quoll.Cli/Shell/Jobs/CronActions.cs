@@ -5,7 +5,7 @@ using Quoll.Protocol;
 
 namespace Quoll.Cli.Shell;
 
-/// <summary>The flags of <c>cron</c> that act on one job. Each prints its status once it has taken effect.</summary>
+/// <summary>The flags of <c>cron</c> for one job. Each change prints the status once it has taken effect.</summary>
 internal sealed class CronActions
 {
     private readonly Option<bool> _pause = new("--pause")
@@ -20,11 +20,22 @@ internal sealed class CronActions
         Description = "Start a run of this job on its leader. Does not wait for the run's end.",
     };
 
-    public Option<bool>[] Flags => [_pause, _resume, _runNow];
+    private readonly Option<bool> _runs = new("--runs")
+    {
+        Description = "List the latest runs and failures of this job, with their durations and reasons.",
+    };
+
+    public Option<bool>[] Flags => [_pause, _resume, _runNow, _runs];
 
     public async Task RunAsync(Invocation invocation, Option<bool> action, string path)
     {
-        var (control, stop) = (new JobControl(await invocation.ConnectAsync(), path), invocation.Stop);
+        var control = new JobControl(await invocation.ConnectAsync(), path);
+        await (action == _runs ? CronRuns.ShowAsync(invocation, control) : ChangeAsync(invocation, action, control));
+    }
+
+    private async Task ChangeAsync(Invocation invocation, Option<bool> action, JobControl control)
+    {
+        var stop = invocation.Stop;
         JobStatus status;
         try
         {

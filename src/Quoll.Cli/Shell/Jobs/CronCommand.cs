@@ -10,6 +10,7 @@ internal sealed class CronCommand(ShellContext shell)
         "Run a program on a schedule, on one of several hosts; without a program, show the status of such jobs.\n"
         + "quoll cron /jobs/report --schedule '30 2 * * *' -- ./report.sh\n"
         + "quoll cron /jobs\n"
+        + "quoll cron /jobs/report --runs\n"
         + "quoll cron /jobs/report --pause";
 
     private static readonly JobOptions Defaults = new();

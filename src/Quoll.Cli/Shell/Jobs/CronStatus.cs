@@ -75,10 +75,14 @@ internal static class CronStatus
         ["path"] = job.Path,
         ["copies"] = job.Copies,
         ["alerts"] = JsonAnswer.Array(job.Alerts),
-        ["record"] = job.Record is null ? null : JsonSerializer.SerializeToNode(job.Record, JobJson.Default.JobRecord),
+        ["record"] = job.Record is null ? null : ToJson(job.Record),
         ["paused"] = job.IsPaused,
         ["failures"] = job.Failures,
     };
+
+    // Scripts search this output for the words of the last run, so it leaves the earlier runs out.
+    private static JsonNode? ToJson(JobRecord record) =>
+        JsonSerializer.SerializeToNode(record with { Runs = null }, JobJson.Default.JobRecord);
 
     private static string TimeOf(DateTimeOffset? time) => time is null ? None : $"{time:u}";
 }

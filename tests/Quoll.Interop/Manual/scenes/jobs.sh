@@ -19,6 +19,8 @@ END
   grep -E '^made for 20[0-9-]+T[0-9:]+Z$' /home/reports/report-20??-??-??.txt
   eventually quoll cron /jobs/report
   quoll cron /jobs/report | shows succeeded
+  run --runs
+  quoll cron /jobs/report --runs | grep -E ' [1-9][0-9]+\.[0-9]{3} .* succeeded$'
 
   run --pause
   local alert

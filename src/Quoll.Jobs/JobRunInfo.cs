@@ -1,0 +1,38 @@
+namespace Quoll.Jobs;
+
+/// <summary>
+/// One attempt at a scheduled time, or a time that was missed, from <see cref="JobControl.GetRunsAsync"/>. All times
+/// are in UTC, by the server's clock.
+/// </summary>
+public sealed class JobRunInfo
+{
+    internal JobRunInfo()
+    {
+    }
+
+    /// <summary>The scheduled time. For a run that was requested, it is the second in which the run started.</summary>
+    public DateTimeOffset Due { get; internal init; }
+
+    /// <summary>Counts from 1 for each scheduled time. A missed time has 0.</summary>
+    public int Attempt { get; internal init; }
+
+    /// <summary>The machine name and process id of the instance, such as <c>web1:412</c>.</summary>
+    public string? By { get; internal init; }
+
+    /// <summary>The start of the run; null for a missed time.</summary>
+    public DateTimeOffset? Started { get; internal init; }
+
+    /// <summary>
+    /// How long the run took, if it has succeeded or failed. Otherwise null: the end of an interrupted run is unknown.
+    /// </summary>
+    public TimeSpan? Duration { get; internal init; }
+
+    /// <summary><c>running</c>, <c>succeeded</c>, <c>failed</c>, <c>interrupted</c> or <c>missed</c>.</summary>
+    public string Outcome { get; internal set; } = "";
+
+    /// <summary>Why the run has not succeeded. This can hold the messages of exceptions.</summary>
+    public string? Detail { get; internal init; }
+
+    /// <summary>True if the list may lack runs that came directly before this one.</summary>
+    public bool IsAfterGap { get; internal set; }
+}
