@@ -90,13 +90,23 @@ traffic() {
   done
 }
 
+# The job has a slow run, and later fails.
+cat > send-invoices << 'END'
+echo >> runs
+case $(wc --lines < runs) in
+  6) sleep 14 ;;
+  7 | 9 | 1?) sleep 0.8 && exit 3 ;;
+  *) sleep "2.$(shuf --input-range 0-9 --head-count 1)" ;;
+esac
+END
+
 for id in 1 2 3; do
   {
     printf 'addWatch /shop/stock/article-%s\n' $(seq 1200 $((1200 + 40 * id)))
     traffic 'get /shop/checkout/config' 'get /shop/stock/article-1#' 'set /shop/stock/article-1# 99'
   } | on "shop-$id" shell &
   start "billing-$id" lock /billing/locks/ledger -- sleep 600
-  start "billing-$id" cron /billing/jobs/send-invoices --schedule '* * * * *' -- sh -c 'sleep 1; exit 3'
+  start "billing-$id" cron /billing/jobs/send-invoices --schedule '*/30 * * * * *' -- sh send-invoices
   start "shop-$id" cron /shop/jobs/expire-baskets --schedule '*/2 * * * *' -- sleep 1
 done
 traffic 'get /billing/accounts/70#' | on billing-2 shell &

@@ -15,6 +15,8 @@ export class Refusal extends Error {
     readonly retryAfterMs = 0,
     /** What is there now, if somebody else was faster. */
     readonly znode: Znode | null = null,
+    /** The server demands HTTPS or a client certificate, so no password can help. */
+    readonly needsTls = false,
   ) {
     super(text);
   }
@@ -56,7 +58,7 @@ export function silence(now = Date.now()) {
 async function refusalOf(answer: Response) {
   const body = await answer.json().catch(() => null),
     error = body?.error ?? { code: 'unknown', text: `The server answered with the status ${answer.status}.` };
-  return new Refusal(error.code, error.text, Number(answer.headers.get('Retry-After')) * 1000 || 0, body?.znode);
+  return new Refusal(error.code, error.text, Number(answer.headers.get('Retry-After')) * 1000 || 0, body?.znode, body?.needsTls);
 }
 
 async function request<T>(question: string, read: (answer: Response) => Promise<T>, init: RequestInit, timeout: number): Promise<T> {

@@ -1,7 +1,8 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Recipe, Search, Settings, Znode } from './answers';
 import { ask, type Refusal, serverNow } from './api';
-import { bytesOf, textOf } from './data';
+import { bytesOf } from './data';
+import { JobRuns } from './jobRuns';
 import { alertsOf, isOfJob, type Job, recordOf, rootsOf, runsOf } from './jobs';
 import { readJson } from './meaning';
 import { Facts, ZnodeLink } from './parts';
@@ -33,7 +34,8 @@ async function readJob(path: string, stop: AbortSignal): Promise<Job | null> {
     ask<Znode>(`znodes${encodePath(below(path, name))}`, stop).catch((why: Refusal) => why);
   const znode = await read('record');
   if ('code' in znode) return znode.code === 'no-node' ? null : { path, copies: null, record: null };
-  const data = readJson(textOf(bytesOf(znode.data ?? '')));
+  // Like the instances, the page tolerates a byte of another encoding.
+  const data = readJson(new TextDecoder().decode(bytesOf(znode.data ?? '')));
   if (!isOfJob(data)) return null;
   const election = await read('leader');
   const copies = 'code' in election ? (election.code === 'no-node' ? 0 : null) : election.children;
@@ -193,8 +195,6 @@ export function JobDetail({ job }: { job: Job }) {
         <Facts
           of={[
             ['Last run', last ? `${clock(last.due, now)}, ${last.outcome}` : 'none yet'],
-            ['Detail', last?.detail ? <span style={{ overflowWrap: 'anywhere' }}>{last.detail}</span> : null],
-            ['Started', last?.started && `${clock(last.started, now)} by ${last.by}, attempt ${last.attempt}`],
             ['Last success', record.lastSuccess ? clock(record.lastSuccess, now) : 'none yet'],
             ['Next run', record.isPaused ? 'none during the pause' : clock(record.next, now)],
             ['Schedule', <code>{`${record.schedule} (${record.timeZone})`}</code>],
@@ -207,6 +207,7 @@ export function JobDetail({ job }: { job: Job }) {
           ]}
         />
       )}
+      {record?.runs[0] && <JobRuns runs={record.runs} now={now} />}
       {record &&
         Object.entries(actions).map(([title, flag]) => (
           <section key={flag}>

@@ -14,6 +14,14 @@ export interface JobRun {
   deadline: number | null;
 }
 
+/** An entry of the list of recent runs. */
+export interface ListedRun extends Omit<JobRun, 'deadline'> {
+  /** In milliseconds; null unless the run has succeeded or failed. */
+  duration: number | null;
+  /** The list may lack runs that came directly before this one. */
+  isAfterGap: boolean;
+}
+
 export interface JobRecord {
   schedule: string;
   timeZone: string;
@@ -23,6 +31,8 @@ export interface JobRecord {
   last: JobRun | null;
   /** The runs since the last success that have failed, were interrupted or were missed. */
   failures: number;
+  /** Newest first. */
+  runs: ListedRun[];
 }
 
 export interface Job {
@@ -42,11 +52,51 @@ export interface JobAlert {
 const FORMATS = ['quoll-job/1', 'quoll-job/1-paused'],
   MAX_OVERDUE = 10 * 60_000;
 
+/** A leader lists at most 15 runs, but an edit can store thousands. */
+const MAX_ENTRIES = 100;
+
 type Json = Record<string, unknown>;
 
 const timeOf = (value: unknown) => (typeof value === 'string' && Date.parse(value)) || null;
 
 export const isOfJob = ({ format }: Json) => typeof format === 'string' && format.startsWith('quoll-job/');
+
+/** Null for a gap, and for a damaged entry. */
+function entryOf(entry: unknown): ListedRun | null {
+  const [time, attempt, by, started, duration, outcome, detail] = Array.isArray(entry) ? entry : [],
+    due = timeOf(time);
+  const hasTexts = [by, outcome, detail].every(text => typeof (text ?? '') === 'string');
+  if (due === null || !Number.isInteger(attempt) || !hasTexts) return null;
+  return {
+    due,
+    attempt,
+    by: by ?? 'unknown',
+    outcome: outcome ?? 'succeeded',
+    detail: detail ?? '',
+    started: timeOf(started),
+    duration: Number.isFinite(duration) ? duration : null,
+    isAfterGap: false,
+  };
+}
+
+/** An instance of an older version replaces the last run and leaves the list as it was, so a gap may follow that run. */
+function listOf(list: unknown, last: Json): ListedRun[] {
+  const runs: ListedRun[] = [];
+  for (const run of Array.isArray(list) ? list.slice(0, MAX_ENTRIES).map(entryOf) : []) {
+    if (run) runs.push(run);
+    else if (runs.length) runs.at(-1)!.isAfterGap = true;
+  }
+  const isTimed = last.outcome === 'succeeded' || last.outcome === 'failed',
+    duration = isTimed ? (timeOf(last.ended) ?? NaN) - (timeOf(last.started) ?? NaN) : null,
+    newest = entryOf([last.due, last.attempt, last.by, last.started, duration, last.outcome, last.detail]);
+  if (!newest) return runs;
+  const own = runs.findIndex(
+      run => run.due === newest.due && run.attempt === newest.attempt && run.started === newest.started,
+    ),
+    earlier = runs.slice(own + 1);
+  if (earlier[0]?.outcome === 'running') earlier[0].outcome = 'interrupted';
+  return [{ ...newest, isAfterGap: runs[own]?.isAfterGap ?? true }, ...earlier];
+}
 
 /** Null if the data is no record of a known format. */
 export function recordOf(data: Json): JobRecord | null {
@@ -66,6 +116,7 @@ export function recordOf(data: Json): JobRecord | null {
     lastSuccess: timeOf(data.lastSuccess),
     last: due === null ? null : { due, attempt: Number(run.attempt), by, outcome, detail, started, deadline },
     failures: hasSucceeded ? 0 : (Number(run.failuresBefore) || 0) + (outcome === 'running' ? 0 : 1),
+    runs: listOf(data.runs, run),
   };
 }
 

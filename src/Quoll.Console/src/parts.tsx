@@ -147,7 +147,7 @@ function Refused({ error }: { error: Refusal }) {
   return (
     <div class="note" role="status">
       <p>{error.message}</p>
-      {error.code === 'no-auth' && <SignIn />}
+      {error.code === 'no-auth' && !error.needsTls && <SignIn />}
       {error.code === 'no-quorum' && (
         <p>
           <a class="link" href={addressOf('overview')}>

@@ -11,23 +11,24 @@ export function SignIn({ action = 'Sign in', next }: { action?: string; next?: (
     [wantsPassword, askPassword] = useState(!isKnown),
     [typed, type] = useState(name === certificate ? '' : name),
     [password, setPassword] = useState(''),
-    [trouble, say] = useState('');
+    [trouble, say] = useState<Refusal | null>(null);
   const submit = async (event: Event, user: string | null = typed) => {
     event.preventDefault();
     setPassword('');
-    say('');
+    say(null);
     try {
       await signIn(user, password);
       await next?.();
     } catch (refusal) {
-      say((refusal as Refusal).message);
+      say(refusal as Refusal);
     }
   };
   const warning = (trouble || !isKnown) && (
     <p class="warn" role="alert">
-      {trouble || UNKNOWN}
+      {trouble?.message ?? UNKNOWN}
     </p>
   );
+  if (trouble?.needsTls) return <>{warning}</>;
   if (certificate && !wantsPassword)
     return (
       <>

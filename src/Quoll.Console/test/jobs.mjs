@@ -1,5 +1,6 @@
 // Scheduled jobs on the page of locks: states.mjs runs this with the sample ensemble.
-import { setJobs } from './znodes.mjs';
+import { readFileSync } from 'node:fs';
+import { put, setJobs } from './znodes.mjs';
 
 const MARKUP = '<b>Exit</b> <img src=x onerror="document.title=1">';
 const due = new Date(Date.now() - 12 * 3_600_000),
@@ -42,6 +43,24 @@ export async function checkJobs({ mock, open, visit, check }) {
     'the field is remembered, and so are the jobs',
     (await page.textContent('.job-note')).includes('below /other or /jobs.'),
   );
+
+  const stored = readFileSync(new URL('../../../tests/released/job-record-1-runs.json', import.meta.url), 'utf8');
+  setJobs([
+    ['books', 1, JSON.parse(stored)],
+    ['edited', 1, {}],
+  ]);
+  put('/jobs/edited/record', Buffer.from(stored.replace('web2', 'Jérôme'), 'latin1'));
+  await visit('job-runs', '#/recipes/jobs/books');
+  page = await open('#/recipes/jobs/books');
+  const cells = selector => page.locator(`.runs ${selector}`).allTextContents();
+  await page.waitForSelector('.runs');
+  const missed = await cells('tbody:last-child tr:first-child td');
+  check('a missed time is due, and has no start', /^2027-01-1\d .*\|–\|–\|/.test(missed.join('|')), missed.join('|'));
+  check('a gap is shown only between two runs', (await cells('.gap')).length === 1);
+  const bars = await page.locator('.runs .meter i').evaluateAll(all => all.map(bar => parseInt(bar.style.width)));
+  check('the slowest run has the longest bar', bars.join() === '100,15', bars.join());
+  page = await open('#/recipes/jobs/edited');
+  await page.waitForSelector('.runs >> text=Connection refused');
 
   setJobs(Array.from({ length: 60 }, (_, number) => [`job-${number}`, 1, {}]));
   page = await open('#/recipes');

@@ -53,6 +53,30 @@ test.each([
   expect(rootsOf(chosen, jobs)).toEqual(roots);
 });
 
+const entry = (day: number, ...rest: unknown[]) => [`2027-02-0${day}T02:30:00Z`, 1, 'web1:412', null, ...rest];
+
+test.each([
+  [undefined, '5 succeeded gap'],
+  [7, '5 succeeded gap'],
+  [[entry(5, null), entry(4, 9, 'failed', 'why')], '5 succeeded, 4 failed'],
+  [[entry(5, null), null, entry(2, 9), null], '5 succeeded gap, 2 succeeded gap'],
+  [[entry(3, null, 'running', null), entry(2, 9)], '5 succeeded gap, 3 interrupted, 2 succeeded'],
+  [[entry(5, null), entry(4, 9, { a: 1 }), ['never'], 'x', entry(2, 9, 'failed', '', 8)], '5 succeeded gap, 2 failed'],
+])('the list %j has the runs and gaps of the shell', (runs, expected) => {
+  const listed = recordOf(stored({ outcome: 'succeeded' }, { runs }))!.runs;
+  const words = listed.map(run => `${new Date(run.due).getUTCDate()} ${run.outcome}${run.isAfterGap ? ' gap' : ''}`);
+  expect(words.join(', ')).toBe(expected);
+});
+
+test.each([
+  ['succeeded', 2500],
+  ['failed', 2500],
+  ['interrupted', null],
+])('a last run that has the outcome %s took %s', (outcome, duration) => {
+  const last = { outcome, started: '2027-02-05T02:30:00Z', ended: '2027-02-05T02:30:02.5Z' };
+  expect(recordOf(stored(last))!.runs[0]!.duration).toBe(duration);
+});
+
 test('the page of znodes explains a record', () => {
   const text = JSON.stringify(stored({ outcome: 'failed' }, { format: 'quoll-job/1-paused' }));
   expect(meaningOf('/jobs/a/record', text)?.what).toBe('The record of the paused job /jobs/a');

@@ -183,7 +183,7 @@ const EVENTS = [
   { at: ago(6 * DAY), weight: 'ok', text: 'began to follow server 1', count: 1, server: 'zk2:2181' },
   { at: ago(6 * DAY), weight: 'ok', text: 'became the leader', count: 1, server: 'zk1:2181' },
 ];
-const settings = id => ({
+const settings = (id, state) => ({
   server: `zk${id}:2181`,
   logs: { count: 14, bytes: 4.1e9, newest: ago(0) },
   snapshots: { count: 3, bytes: 1.2e9, newest: ago(41 * MINUTE) },
@@ -196,6 +196,7 @@ const settings = id => ({
     ['dataLogDir', '/var/log/quoll', false],
     ['initLimit', '10', true],
     ['maxClientCnxns', id === 1 ? '0' : '60', id !== 1],
+    ['reconfigEnabled', `${state === 'many'}`, state !== 'many'],
     ['snapCount', '100000', true],
     ['superDigest', 'set', false],
     ['tickTime', '2000', true],
@@ -258,7 +259,7 @@ function answer(topic, path, query, user, mock) {
     case 'events':
       return { events: EVENTS };
     case 'ensemble':
-      return { servers: [1, 2].map(settings), unasked: UNASKED };
+      return { servers: [1, 2].map(id => settings(id, state)), unasked: UNASKED };
     case 'history':
       return history(mock);
     case 'delete-plan':
@@ -268,6 +269,10 @@ function answer(topic, path, query, user, mock) {
   }
   throw new Refused(404, 'no-topic', `There is no /api/v1/${topic}.`);
 }
+
+const NO_CERTIFICATE = Object.assign(new Refused(403, 'no-auth', 'Access to znodes requires HTTPS with a trusted client certificate.'), {
+  needsTls: true,
+});
 
 /** Starts on loopback. `state` may be changed while it runs. The README lists the states. */
 export async function start(port = 0, state = 'well') {
@@ -288,9 +293,14 @@ export async function start(port = 0, state = 'well') {
         { method } = request,
         query = url.searchParams,
         user = topic === 'sign-in' ? null : userOf(request, mock.signIns);
+      if (mock.state === 'no-certificate' && topic !== 'overview') throw NO_CERTIFICATE;
       reply(200, method === 'GET' ? answer(topic, path, query, user, mock) : write({ method, topic, path, query, body, user, mock }));
     } catch (error) {
-      reply(error.status ?? 500, { error: { code: error.code ?? 'bug', text: error.message }, znode: error.znode });
+      reply(error.status ?? 500, {
+        error: { code: error.code ?? 'bug', text: error.message },
+        znode: error.znode,
+        needsTls: error.needsTls,
+      });
     }
   });
   await new Promise(listening => server.listen(port, '127.0.0.1', listening));

@@ -75,6 +75,15 @@ export async function checkStates({ mock, open, visit, check, screens }) {
   await page.waitForSelector('text=Editing as CN=admin');
   check('a certificate cannot sign out', !(await words(page, '.foot')).includes('Sign out'));
 
+  enter('no-certificate');
+  page = await open('#/recipes');
+  await page.waitForSelector('text=trusted client certificate');
+  check('no password is asked for where only a certificate helps', !(await page.locator('[name=password]').count()));
+
+  enter('many');
+  page = await open('#/servers');
+  await page.waitForSelector('text=reconfig --dry-run');
+
   enter('closed');
   await visit('closed', '#/recipes');
   page = await open('#/recipes');
@@ -141,6 +150,7 @@ export async function checkStates({ mock, open, visit, check, screens }) {
       !/tickTime/.test(await words(page)) &&
       /settings of zk3 are not shown/.test(await words(page)),
   );
+  check('reconfig is not advised where it is off', !(await words(page)).includes('reconfig'));
 
   page = await open('#/changes');
   await page.click('text=Compare or undo');

@@ -12,7 +12,7 @@ export class Refused extends Error {
 }
 
 const root = { name: '', children: new Map(), data: '' };
-function put(path, data, more = {}) {
+export function put(path, data, more = {}) {
   let node = root;
   for (const name of path.split('/').filter(Boolean)) {
     if (!node.children.has(name)) node.children.set(name, { name, children: new Map(), data: '', changed: 9 * DAY });

@@ -47,6 +47,9 @@ export function LoadPage({ servers }: { servers: Server[] }) {
           A path that ends in <code>/*</code> stands for many znodes, or for znodes that you are not allowed to list.
         </p>
       )}
+      {data?.rows.some(row => row.operation === 'multi') && (
+        <p class="third">A multi counts for its first path, so a fenced write counts for the znode of its lock.</p>
+      )}
     </div>
   );
 }

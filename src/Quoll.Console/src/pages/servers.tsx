@@ -18,6 +18,7 @@ export function ServersPage({ overview }: { overview: Overview | null }) {
   const rows = settingsOf(known),
     differing = rows.filter(row => row.differs),
     shown = isOpen ? rows : known.length > 1 ? differing : rows.filter(row => !row.isDefault);
+  const hasReconfig = rows.some(row => row.key === 'reconfigEnabled' && row.values.some(value => value?.toLowerCase() === 'true'));
   const versions = servers.flatMap(server => server.version || []),
     differences = [...(new Set(versions).size > 1 ? ['software version'] : []), ...differing.map(row => row.key)];
   const line = (name: string, cell: (server: Server) => ComponentChildren) => <Line {...{ name, servers, cell }} />,
@@ -87,9 +88,11 @@ export function ServersPage({ overview }: { overview: Overview | null }) {
         </div>
       )}
       {servers.length > 1 && <Restart leader={servers.find(server => server.role === 'leader')} />}
-      <p class="third">
-        Before you add or remove a server, <code>quoll reconfig --dry-run</code> checks whether a quorum remains.
-      </p>
+      {hasReconfig && (
+        <p class="third">
+          Before you add or remove a server, <code>quoll reconfig --dry-run</code> checks whether a quorum remains.
+        </p>
+      )}
     </div>
   );
 }

@@ -1,0 +1,64 @@
+import type { ListedRun } from './jobs';
+import { Meter } from './parts';
+import { clock, exact, orDash } from './words';
+
+const HEADS = ['Due', 'Started', 'Took', 'By', 'Attempt', 'Outcome'];
+
+/** The recent runs of a job. The bars compare each duration with the longest. */
+export function JobRuns({ runs, now }: { runs: ListedRun[]; now: number }) {
+  const longest = Math.max(1, ...runs.map(run => run.duration ?? 0));
+  return (
+    <section>
+      <h2>Recent runs</h2>
+      <div class="scroll" tabIndex={0} role="region" aria-label="Recent runs">
+        <table class="runs">
+          <thead>
+            <tr>
+              {HEADS.map(head => (
+                <th key={head} scope="col">
+                  {head}
+                </th>
+              ))}
+            </tr>
+          </thead>
+          {runs.map((run, index) => (
+            <tbody key={index}>
+              <Run {...{ run, longest, now }} />
+              {run.detail && <Note kind="detail second" text={run.detail} />}
+              {/* Every job that has run for a while has a gap after its oldest run. */}
+              {run.isAfterGap && index < runs.length - 1 && (
+                <Note kind="gap third" text="Other runs, if any, are not listed." />
+              )}
+            </tbody>
+          ))}
+        </table>
+      </div>
+    </section>
+  );
+}
+
+function Run({ run, longest, now }: { run: ListedRun; longest: number; now: number }) {
+  const weight = ['succeeded', 'running'].includes(run.outcome) ? '' : 'warn';
+  return (
+    <tr>
+      <td>{clock(run.due, now)}</td>
+      {/* The start needs its date only if that differs from the scheduled day. */}
+      <td>{orDash(run.started, started => clock(started, run.due))}</td>
+      <td>
+        {run.duration !== null && <Meter part={run.duration / longest} weight={weight} />}
+        {orDash(run.duration, exact)}
+      </td>
+      <td class="by">{run.by}</td>
+      <td>{run.attempt || '–'}</td>
+      <td class={weight}>{run.outcome}</td>
+    </tr>
+  );
+}
+
+const Note = ({ kind, text }: { kind: string; text: string }) => (
+  <tr>
+    <td class={kind} colSpan={HEADS.length}>
+      {text}
+    </td>
+  </tr>
+);
