@@ -141,7 +141,7 @@ public sealed class LockSnippets : SnippetHost
     }
 
     /// <summary>An external store that checks fencing tokens.</summary>
-    private sealed class Archive
+    internal sealed class Archive
     {
         private long _largest;
 

@@ -1,0 +1,83 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Polly;
+using Quoll.Client;
+using Quoll.Recipes;
+using Quoll.Tests.Docs.BadDays;
+
+namespace Quoll.Integrations.Tests;
+
+/// <summary>A program that stores its status once a second, through the pipeline of Polly's README.</summary>
+public sealed class PollyExample : Example
+{
+    protected override async Task RunAsync(ZooKeeperClient client, CancellationToken stop)
+    {
+        var pipeline = new ResiliencePipelineBuilder { TimeProvider = Clock };
+        var (retries, line) = (pipeline.AddZooKeeperRetry(isIdempotent: true).Build(), "well");
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1), Clock);
+        do
+        {
+            await retries.ExecuteAsync(token => client.PutAsync("/status", line, cancellationToken: token), stop);
+            Work.Use(line);
+        }
+        while (await timer.WaitForNextTickAsync(stop));
+    }
+
+    protected override Reaction On(BadDay day) => day switch
+    {
+        BadDay.EarlyStart or BadDay.Outage => Reaction.Throws<RequestTimeoutException>(),
+        BadDay.FailingWork => Reaction.Throws<IOException>(),
+        _ => base.On(day),
+    };
+
+    protected override async Task ProvokeAsync() => await Other.TryDeleteAsync("/status");
+
+    protected override async Task<bool> IsWorkingAsync() => await Other.ExistsAsync("/status") is not null;
+}
+
+/// <summary>A host that registers itself. Its requests must reach the instance that has registered last.</summary>
+public sealed class DiscoveryExample : Example
+{
+    private IHttpClientFactory _clients = null!;
+    private Task<string>? _request;
+    private int _port = 9000;
+
+    protected override Task RunAsync(ZooKeeperClient client, CancellationToken stop)
+    {
+        var builder = Prepare(WebApplication.CreateEmptyBuilder(new()));
+        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        builder.Services.ConfigureHttpClientDefaults(http => http.ConfigurePrimaryHttpMessageHandler(() => new Echo()));
+
+        builder.Services.AddZooKeeperServiceInstance("orders");
+
+        builder.Services.AddZooKeeperServiceDiscovery();
+        builder.Services.AddHttpClient("orders", http => http.BaseAddress = new Uri("http://orders")).AddServiceDiscovery();
+
+        var host = builder.Build();
+        _clients = host.Services.GetRequiredService<IHttpClientFactory>();
+        return RunHostAsync(host, stop);
+    }
+
+    protected override async Task ProvokeAsync() => await new ServiceRegistry(Other, "/services")
+        .RegisterAsync(new() { Name = "orders", Address = "127.0.0.1", Port = ++_port });
+
+    // A request may wait for the clock, so the test does not await it.
+    protected override async Task<bool> IsWorkingAsync()
+    {
+        _request ??= _clients.CreateClient("orders").GetStringAsync("/");
+        if (!_request.IsCompleted)
+            return false;
+        var port = await _request;
+        _request = null;
+        return port == $"{_port}" && await HasZnodeBelowAsync("/services/orders");
+    }
+
+    /// <summary>Answers each request with the port that it was meant for, without a connection.</summary>
+    private sealed class Echo : HttpMessageHandler
+    {
+        protected override Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request, CancellationToken cancellationToken) =>
+            Task.FromResult(new HttpResponseMessage { Content = new StringContent($"{request.RequestUri!.Port}") });
+    }
+}
