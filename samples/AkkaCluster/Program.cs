@@ -23,11 +23,12 @@ var cluster = Cluster.Get(system);
 var self = cluster.SelfAddress;
 var joined = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 cluster.RegisterOnMemberUp(joined.SetResult);
-await using (await new DistributedLock(client, "/locks/join-shop").AcquireAsync())   // nodes join one at a time
+await using (var held = await new DistributedLock(client, "/locks/join-shop").AcquireAsync())   // one node at a time
 {
     while (!joined.Task.IsCompleted)   // dead nodes stay in the list until their sessions end
     {
         var members = (await Discovery.Get(system).Default.Lookup("shop", TimeSpan.FromSeconds(10))).Addresses;
+        held.Lost.ThrowIfCancellationRequested();   // without the lock, two nodes could each form a cluster
         cluster.JoinSeedNodes(members.Select(member => self.WithHost(member.Host).WithPort(member.Port)).DefaultIfEmpty(self));
         await Task.WhenAny(joined.Task, Task.Delay(TimeSpan.FromSeconds(10)));
     }
