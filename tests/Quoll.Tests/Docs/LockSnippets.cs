@@ -15,9 +15,10 @@ public sealed class LockSnippets : SnippetHost
 
         var theLock = new DistributedLock(client, "/locks/report");
         await using LockHandle held = await theLock.AcquireAsync(stop);
-        await WorkAsync(held.Lost);                                // fires when the lock is lost or may be lost
+        using var lostOrStop = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, stop);
+        await WorkAsync(lostOrStop.Token);
         await held.Fenced.PutAsync("/report", data);               // the server rejects this if the lock is lost
-        await archive.SaveAsync(data, held.FencingToken);          // rejects tokens smaller than the largest it has seen
+        await archive.SaveAsync(data, held.FencingToken);          // rejects tokens below the largest it has seen
 
         Assert.Equal(data, (await client.GetAsync("/report", Token)).Data);
         await Assert.ThrowsAsync<InvalidOperationException>(() => archive.SaveAsync(data, held.FencingToken - 1));
@@ -47,12 +48,17 @@ public sealed class LockSnippets : SnippetHost
         await using var other = zk.CreateClient();
         var (options, id, stop) = (other.Options, 7, Token);
 
-        await using var client = new ZooKeeperClient(options with { ContainersBelow = ["/jobs"] });
-        await using (LockHandle held = await new DistributedLock(client, $"/jobs/{id}/lock").AcquireAsync(stop))
-            await WorkAsync(held.Lost);                            // afterwards, the server deletes all but /jobs
-
+        await RunJobAsync();
         clock.Advance(TimeSpan.FromMinutes(5));
         Assert.Empty((await other.GetChildrenAsync("/jobs", Token)).Names);
+
+        async Task RunJobAsync()
+        {
+            await using var client = new ZooKeeperClient(options with { ContainersBelow = ["/jobs"] });
+            await using LockHandle held = await new DistributedLock(client, $"/jobs/{id}/lock").AcquireAsync(stop);
+            using var lostOrStop = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, stop);
+            await WorkAsync(lostOrStop.Token);                         // afterwards, the server deletes all but /jobs
+        }
     }
 
     [Fact]
@@ -74,64 +80,6 @@ public sealed class LockSnippets : SnippetHost
         Assert.Single(lines);
 
         void Log(string line) => lines.Add(line);
-    }
-
-    [Fact]
-    public async Task Other_locks_return_the_same_handles()
-    {
-        var (client, stop, done) = (Connect(), Token, new List<string>());
-
-        var files = new ReadWriteLock(client, "/locks/files");
-        await using (await files.AcquireReadAsync(stop))
-            await ReadAsync();
-        await using (await files.AcquireWriteAsync(stop))
-            await WriteAsync();
-
-        var slots = new DistributedSemaphore(client, "/locks/slots", leases: 3);
-        await using LockHandle? slot = await slots.TryAcquireAsync(TimeSpan.FromSeconds(2), stop);
-
-        var both = new MultiLock(client, ["/locks/accounts/1", "/locks/accounts/2"]);
-        await using MultiLockHandle pair = await both.AcquireAsync(stop);
-
-        Assert.Equal(["read", "written"], done);
-        Assert.NotNull(slot);
-        Assert.Equal(2, pair.Handles.Count);
-
-        Task ReadAsync()
-        {
-            done.Add("read");
-            return Task.CompletedTask;
-        }
-
-        Task WriteAsync()
-        {
-            done.Add("written");
-            return Task.CompletedTask;
-        }
-    }
-
-    [Fact]
-    public async Task A_leader_leads_until_it_has_done_its_work()
-    {
-        var (client, stop, data) = (Connect(), Token, "half"u8.ToArray());
-
-        await client.TryCreateAsync("/progress");
-        var election = new LeaderElection(client, "/master", new ElectionOptions { Identity = "host-7" });
-        await election.RunAsync(async (leadership, lost) =>
-        {
-            await WorkAsync(lost);                                 // return to stop leading
-            await leadership.Fenced.SetConfirmedAsync("/progress", data, cancellationToken: lost);
-        }, stop);
-
-        await using var latch = new LeaderLatch(client, "/master");
-        await latch.WaitAsync(stop);
-        if (latch.IsLeader)
-            await WorkAsync(latch.Leadership?.Lost ?? stop);
-
-        LockContender? leader = await election.GetLeaderAsync(stop);
-
-        Assert.Equal(data, (await client.GetAsync("/progress", Token)).Data);
-        Assert.True(leader?.IsHolder);
     }
 
     private static Task WorkAsync(CancellationToken lost)

@@ -17,7 +17,7 @@ public sealed class MembershipSnippets : SnippetHost
             }
 
             await using var cache = new ZnodeCache(client, "/config/limits");
-            await cache.Ready;
+            await cache.Ready.WaitAsync(stop);
             Use(cache.Current?.Data);                       // null if it does not exist
             await foreach (var znode in cache.ObserveAsync(stop))
                 Use(znode?.Data);
@@ -33,7 +33,7 @@ public sealed class MembershipSnippets : SnippetHost
         await UntilCalledAsync(async (called, stop) =>
         {
             await using var cache = new TreeCache(client, "/config", new() { MaxDepth = 3 });
-            await cache.Ready;
+            await cache.Ready.WaitAsync(stop);
             var limit = cache.Snapshot.Find("/config/shop/limit");
             await foreach (var change in cache.ObserveAsync(stop))
                 Log(change.Kind, change.Path, change.Old?.Data, change.New?.Data);
@@ -87,7 +87,8 @@ public sealed class MembershipSnippets : SnippetHost
         void Use(string? address, int? port) => found.Add($"{address}:{port}");
 
         var registry = new ServiceRegistry(client, "/services");
-        await using var listed = await registry.RegisterAsync(new() { Name = "orders", Address = "10.0.0.7", Port = 8080 }, stop);
+        await using var listed = await registry.RegisterAsync(
+            new() { Name = "orders", Address = "10.0.0.7", Port = 8080 }, stop);
         await listed.UpdateAsync(listed.Instance with { IsEnabled = false }, stop);
         foreach (var instance in await registry.ResolveAsync("orders", stop))
             Use(instance.Address, instance.Port);
@@ -98,23 +99,21 @@ public sealed class MembershipSnippets : SnippetHost
     }
 
     [Fact]
-    public async Task Partitions_are_assigned_and_returned()
+    public async Task A_single_worker_works_on_all_partitions_at_once()
     {
         var client = Connect();
         var taken = 0;
         await UntilCalledAsync(async (called, stop) =>
         {
-            async Task WorkAsync(PartitionLease lease)
+            Task WorkAsync(PartitionLease lease, CancellationToken token)
             {
                 if (Interlocked.Increment(ref taken) == 4096)
                     called();
-                await lease.DisposeAsync();
+                return new TaskCompletionSource().Task.WaitAsync(token);
             }
 
             var group = new PartitionGroup(client, "/accounts", partitions: 4096);
-            await using var member = await group.JoinAsync(Environment.MachineName, stop);
-            await foreach (var lease in member.TakeAsync(stop))
-                _ = WorkAsync(lease);      // until lease.Revoked fires; then await lease.DisposeAsync()
+            await group.RunAsync(Environment.MachineName, (lease, token) => WorkAsync(lease, token), stop);
         });
     }
 }

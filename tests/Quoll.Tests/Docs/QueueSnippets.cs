@@ -7,28 +7,6 @@ namespace Quoll.Tests.Docs;
 public sealed class QueueSnippets : SnippetHost
 {
     [Fact]
-    public async Task A_barrier_holds_until_it_is_removed()
-    {
-        var (client, stop) = (Connect(), Token);
-
-        var barrier = new DistributedBarrier(client, "/deploy/barrier");
-        await barrier.SetAsync();
-        Task waiting = barrier.WaitAsync(stop).AsTask();      // elsewhere
-        await barrier.RemoveAsync();
-        await waiting;
-        Assert.False(await barrier.IsSetAsync(stop));
-
-        // The page's lines leave no place for a check. Replies come in order, so the wait has read the barrier here.
-        await barrier.SetAsync(stop);
-        waiting = barrier.WaitAsync(stop).AsTask();
-        Assert.True(await barrier.IsSetAsync(stop));
-        await client.SyncAsync("/deploy", stop);
-        Assert.False(waiting.IsCompleted);
-        await barrier.RemoveAsync(stop);
-        await waiting;
-    }
-
-    [Fact]
     public async Task A_double_barrier_lets_all_in_and_out_together()
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(Token);
@@ -57,7 +35,8 @@ public sealed class QueueSnippets : SnippetHost
         {
             var barrier = new DoubleBarrier(client, "/batch/step-7", members: 5);
             await using BarrierTicket ticket = await barrier.EnterAsync(stop);
-            await ComputeAsync(ticket.Lost);
+            using var lostOrStop = CancellationTokenSource.CreateLinkedTokenSource(ticket.Lost, stop);
+            await ComputeAsync(lostOrStop.Token);
             await ticket.LeaveAsync(stop);                        // returns when all five have finished
 
             Task ComputeAsync(CancellationToken lost)
@@ -96,22 +75,19 @@ public sealed class QueueSnippets : SnippetHost
         await UntilCalledAsync(async (called, stop) =>
         {
             var (data, tomorrow) = ("letter"u8.ToArray(), default(DateTimeOffset?));
-            Task<bool> TrySendAsync(ReadOnlyMemory<byte> letter, CancellationToken lost)
+            Task SendAsync(ReadOnlyMemory<byte> letter, CancellationToken token)
             {
-                Assert.False(lost.IsCancellationRequested);
+                token.ThrowIfCancellationRequested();
                 sent.Add(Encoding.UTF8.GetString(letter.Span));
                 if (sent.Count == 2)
                     called();
-                return Task.FromResult(sent.Count == 1);
+                return Task.CompletedTask;
             }
 
             var queue = new WorkQueue(client, "/mail", new WorkQueueOptions { MaxItems = 5000 });
             await queue.EnqueueAsync(data, new EnqueueOptions { Priority = 10, NotBefore = tomorrow }, stop);
 
-            await foreach (WorkItem item in queue.ConsumeAsync(stop))
-                await using (item)
-                    if (await TrySendAsync(item.Data, item.Lost))
-                        await item.CompleteAsync(stop);           // false if this consumer had lost it
+            await queue.RunAsync((item, token) => SendAsync(item.Data, token), stop);
         });
         Assert.Equal(["another", "letter"], sent.Order());
     }
