@@ -26,6 +26,7 @@ jobs:
       - name: Start the server, and store a value
         run: tests/systems/readme-server.sh
       # Each step runs even if an earlier one has failed, so that one run shows all faults.
+      # The tests include the client's part of CertificateTableTests: each system builds chains with its own library.
       - name: Run the tests
         if: ${{ !cancelled() }}
         run: dotnet test

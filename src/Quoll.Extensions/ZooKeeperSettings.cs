@@ -43,16 +43,16 @@ public sealed class ZooKeeperSettings
     /// <summary>True to connect with TLS. The client verifies the names of the servers.</summary>
     public bool Tls { get; set; }
 
-    /// <summary>A PEM file with the CAs of the servers; null for those that the system trusts.</summary>
+    /// <summary>A PEM file with the servers' root or issuing CAs; null for those that the system trusts.</summary>
     public string? TlsCaFile { get; set; }
 
-    /// <summary>A PEM file with the client's certificate, followed by its intermediate CAs; null for none.</summary>
+    /// <summary>A PEM or PKCS#12 file with the client's certificate and its intermediate CAs; null for none.</summary>
     public string? TlsCertificateFile { get; set; }
 
     /// <summary>A PEM file with that certificate's key; null if the certificate's file has it.</summary>
     public string? TlsKeyFile { get; set; }
 
-    /// <summary>The password of that key; null if it is not encrypted.</summary>
+    /// <summary>The password of that key or PKCS#12 file; null if it is not encrypted.</summary>
     public string? TlsKeyPassword { get; set; }
 
     /// <summary>Sets options that a configuration section cannot: receives the options and returns the ones to use.</summary>

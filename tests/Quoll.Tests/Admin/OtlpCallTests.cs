@@ -137,6 +137,27 @@ public sealed class OtlpCallTests : OtlpScratch
             Assert.Matches(reason, await SendAsync(collector, $"{files};~HEADERS=Host=collector;{variable}"));
     }
 
+    [Theory]
+    [InlineData(100, null)]
+    [InlineData(-1, "The remote certificate is invalid because of errors in the certificate chain: NotTimeValid")]
+    public async Task Joined_files_and_a_valid_issuing_CA_work(int lastDay, string? fault)
+    {
+        var issuer = Maker.Authority($"issuer {Guid.NewGuid():N}", lastDay, Authority);
+        var (own, client) = (Maker.Issue(issuer, "collector"), Maker.Issue(Authority, "quoll"));
+        await using var collector = await StartAsync(_ => { }, port => port.UseHttps(new HttpsConnectionAdapterOptions
+        {
+            ServerCertificate = X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), password: null),
+            ClientCertificateMode = ClientCertificateMode.RequireCertificate,
+            ClientCertificateValidation = (shown, _, _) => shown.Subject == client.Subject,
+        }));
+        var trusted = Write("ca", Pem(Maker.Authority("other")).TrimEnd() + Pem(issuer));
+        var pair = Write("pem", KeyPem(client).TrimEnd() + Pem(Authority, client));
+
+        Assert.Equal(
+            fault,
+            await SendAsync(collector, $"~CERTIFICATE={trusted};~CLIENT_CERTIFICATE={pair};~HEADERS=Host=collector"));
+    }
+
     private static string Unzip(byte[] body)
     {
         using var text = new StreamReader(new GZipStream(new MemoryStream(body), CompressionMode.Decompress));
