@@ -31,8 +31,8 @@ internal static partial class ClientLogMessages
         "The client could not update its server list from the ensemble configuration: {Why}")]
     public static partial void ServersNotFollowed(this ILogger logger, string why);
 
-    [LoggerMessage(8, LogLevel.Warning, "{Warning}")]
-    public static partial void RootRepeated(this ILogger logger, string warning);
+    [LoggerMessage(8, LogLevel.Warning, "{Warning}", EventName = "RootRepeated")]
+    public static partial void ChrootMistaken(this ILogger logger, string warning);
 
     [LoggerMessage(9, LogLevel.Warning,
         "The client has had no connection for {Seconds} s, and keeps trying. Check the connection string, and that the "
@@ -42,4 +42,10 @@ internal static partial class ClientLogMessages
     [LoggerMessage(EventId = 10,
         Message = "The client cannot reach {Server}, and leaves it out of its server list until it can: {Why}")]
     public static partial void MemberNotReached(this ILogger logger, LogLevel level, ServerAddress server, string why);
+
+    [LoggerMessage(11, LogLevel.Warning,
+        "The client's Digest login has an empty password, so any other client can use the same identity. Remove the "
+        + "key Digest, or set it to user:password. If only this identity can access some znodes, first give their "
+        + "permissions to another one with quoll moveacl.")]
+    public static partial void DigestEmpty(this ILogger logger);
 }

@@ -122,6 +122,13 @@ public sealed record ZooKeeperClientOptions
         return margin < timeout ? margin : timeout;
     }
 
+    // The login stays, because a program would lose the znodes that belong only to this identity.
+    internal void WarnOfEmptyDigest(ILogger logger)
+    {
+        if (Credentials.Any(credential => credential.IsEmptyDigest))
+            logger.DigestEmpty();
+    }
+
     /// <summary>Checks these options as the client's constructor does.</summary>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     public void Validate() => ParseServers();
@@ -130,10 +137,12 @@ public sealed record ZooKeeperClientOptions
     /// Returns a value for <see cref="Tls"/> from PEM files, such as <c>ca.pem</c> and <c>client.pem</c> in a client's
     /// folder of <c>quoll init</c>. Each connection reads them again, so a renewed certificate needs no restart.
     /// </summary>
-    /// <param name="caFile">The CAs of the servers; null for those that the system trusts.</param>
-    /// <param name="certificateFile">The client's certificate, followed by its intermediate CAs; null for none.</param>
+    /// <param name="caFile">The CAs of the servers, which need not be roots; null for those that the system
+    /// trusts.</param>
+    /// <param name="certificateFile">The client's certificate with its intermediate CAs; null for none. This may also
+    /// be a PKCS#12 file with exactly one key.</param>
     /// <param name="keyFile">That certificate's key; null if the certificate's file has it.</param>
-    /// <param name="keyPassword">The password of that key; null if it is not encrypted.</param>
+    /// <param name="keyPassword">The password of that key or PKCS#12 file; null if it is not encrypted.</param>
     /// <exception cref="ArgumentException">A file is missing, unreadable or unusable. The message names it.</exception>
     public static Func<SslClientAuthenticationOptions> TlsFromPemFiles(
         string? caFile, string? certificateFile = null, string? keyFile = null, string? keyPassword = null) =>

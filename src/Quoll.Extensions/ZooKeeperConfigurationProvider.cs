@@ -34,6 +34,9 @@ internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, ID
         var loggers = options.LoggerFactory ?? client.LoggerFactory;
         _logger = (ILogger?)loggers?.CreateLogger<ZooKeeperConfigurationProvider>() ?? new StandardErrorLogger();
         options.Client.UnknownKeys.ForEach(key => _logger.KeyIgnored(key.Path));
+        // A client with a logger warns by itself.
+        if (_clientOptions.LoggerFactory is null)
+            _clientOptions.WarnOfEmptyDigest(_logger);
     }
 
     /// <summary>True until a provider without an address has received one.</summary>

@@ -29,17 +29,26 @@ internal sealed record ServerAddresses(IReadOnlyList<ServerAddress> Servers, str
             var others = entries.ConvertAll(
                 entry => entry.EndsWith(meant, StringComparison.Ordinal) ? entry[..^meant.Length] : entry);
             return others.TrueForAll(IsServer)
-                ? $"The connection string has a root after each server, so it names only {string.Join(',', Servers)}, "
-                    + $"and the root {Root}. Write the root once, at the end: "
+                ? $"The connection string has a chroot after each server, so it names only "
+                    + $"{string.Join(',', Servers)}, and the chroot {Root}. Write the chroot once, at the end: "
                     + $"{string.Join(',', Servers)},{string.Join(',', others)}{meant}"
                 : null;
         }
     }
 
-    /// <summary>The warning for a <see cref="RepeatedRoot"/>; null without one.</summary>
-    public string? Warning => RepeatedRoot is { } mistake
-        ? $"{mistake}. The two roots have separate data and locks, so stop all these clients before you correct one."
+    /// <summary>The warning for a root that is probably a mistake; null for any other.</summary>
+    public string? Warning => (RepeatedRoot ?? TextAfterRoot) is { } mistake
+        ? $"{mistake}. The two chroots have separate data and locks, so stop all these clients before you correct one."
         : null;
+
+    /// <summary>
+    /// Explains a blank or a comment after the root, as in <c>/app # production</c>. Both become part of a variable
+    /// that is set by <c>cmd.exe</c>, or in a file of variables. Null for any other root, such as <c>/my app</c>.
+    /// </summary>
+    private string? TextAfterRoot =>
+        Root.Split([" #", " ;"], StringSplitOptions.None)[0].TrimEnd() is var meant && meant != Root
+            ? $"The connection string ends with a blank or a comment, so its chroot is '{Root}', and not '{meant}'"
+            : null;
 
     public static ServerAddresses Parse(string text)
     {

@@ -39,7 +39,8 @@ internal sealed class SessionHost : IPoolUser
             ? new LogQueue(logs.CreateLogger<ZooKeeperClient>(), Schedule)
             : NullLogger.Instance;
         if (servers.Warning is { } warning)
-            Logger.RootRepeated(warning);
+            Logger.ChrootMistaken(warning);
+        options.WarnOfEmptyDigest(Logger);
         _clock = BootClock.For(options.TimeProvider);
         _start = _clock.GetTimestamp();
         _machine = new SessionMachine(

@@ -2,13 +2,14 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
 using Quoll.Client;
 using Quoll.Client.Session;
+using Quoll.Extensions;
 using Quoll.Recipes;
 using Quoll.Testing;
 using Quoll.Tests.Testing;
 
 namespace Quoll.Tests.Client;
 
-/// <summary>Mistakes in a connection string are named.</summary>
+/// <summary>Mistakes in a connection string or a login are named.</summary>
 public sealed class WrongAddressTests : IDisposable
 {
     private readonly FakeLogCollector _log = new();
@@ -34,6 +35,51 @@ public sealed class WrongAddressTests : IDisposable
     [InlineData("zk1/a,b/c/a", null)]
     public void Only_a_root_that_repeats_itself_after_a_server_is_a_mistake(string text, string? meant) =>
         Assert.Equal(meant, ServerAddresses.Parse(text).RepeatedRoot?.Split(' ')[^1]);
+
+    [Theory]
+    [InlineData("/app ", "/app")]
+    [InlineData("/app\u00A0", "/app")]
+    [InlineData("/app/ ", "/app/")]
+    [InlineData("/ ", "/")]
+    [InlineData("/app # production", "/app")]
+    [InlineData("/my app   #see docs/servers", "/my app")]
+    [InlineData("/app ; production", "/app")]
+    [InlineData("/my app", null)]
+    [InlineData("/c#", null)]
+    [InlineData("/a;b", null)]
+    public async Task A_blank_or_a_comment_after_the_root_gets_a_warning_and_stays_part_of_it(string root, string? meant)
+    {
+        await using var zk = await Ensembles.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
+        var client = zk.CreateClient(
+            options => options with { ConnectionString = options.ConnectionString + root, LoggerFactory = _logs });
+
+        await client.CreateRootAsync();
+
+        Assert.Equal(root, client.Root);
+        if (meant is null)
+            Assert.Empty(Warnings);
+        else
+            Assert.Contains($"its chroot is '{root}', and not '{meant}'", Assert.Single(Warnings));
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData(" ", true)]
+    [InlineData(":", true)]
+    [InlineData("bob:", true)]
+    [InlineData("bob:secret", false)]
+    [InlineData("bob:secret:", false)]
+    [InlineData(":secret", false)]
+    public async Task A_digest_without_a_password_gets_a_warning_and_still_logs_in(string secret, bool isEmpty)
+    {
+        await using var zk = await Ensembles.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
+        var credentials = new ZooKeeperSettings { Digest = secret }.ToOptions().Credentials;
+        var client = zk.CreateClient(options => options with { Credentials = credentials, LoggerFactory = _logs });
+
+        await client.CreateAsync("/own", "", new CreateOptions { Acl = AclEntry.Creator });
+
+        Assert.Equal(isEmpty ? 1 : 0, Warnings.Count(line => line.Contains("Digest login has an empty password")));
+    }
 
     [Theory]
     [InlineData("zk://", "host:2181/app")]
@@ -65,7 +111,7 @@ public sealed class WrongAddressTests : IDisposable
         await client.SyncAsync();
         foreach (var create in creations)
             await create();
-        Assert.Contains("a root after each server", Assert.Single(Warnings));
+        Assert.Contains("a chroot after each server", Assert.Single(Warnings));
     }
 
     [Fact]

@@ -10,7 +10,7 @@ using Quoll.Tests.Testing;
 namespace Quoll.Tests.Extensions;
 
 /// <summary>Configuration with secrets, and the warnings about what was not applied.</summary>
-/// <remarks>These tests run alone, because one replaces the standard error of the process.</remarks>
+/// <remarks>These tests run alone, because some replace the standard error of the process.</remarks>
 [CollectionDefinition(nameof(ProtectedSettingsTests), DisableParallelization = true)]
 [Collection(nameof(ProtectedSettingsTests))]
 public sealed class ProtectedSettingsTests : IAsyncLifetime
@@ -109,23 +109,19 @@ public sealed class ProtectedSettingsTests : IAsyncLifetime
     [Fact]
     public void Without_a_logger_a_rejected_check_is_reported_on_standard_error()
     {
-        var original = Console.Error;
-        using var errors = new StringWriter();
-        Console.SetError(errors);
-        try
-        {
-            Add(options =>
-            {
-                (options.LoggerFactory, options.Optional, options.ReloadOnChange) = (null, true, false);
-                options.Check = _ => throw new FormatException("Mail is not a host");
-            });
-        }
-        finally
-        {
-            Console.SetError(original);
-        }
+        var errors = ErrorsOfAdding(options => options.Check = _ => throw new FormatException("Mail is not a host"));
 
-        Assert.Contains("/config was not updated: Mail is not a host", errors.ToString(), StringComparison.Ordinal);
+        Assert.Contains("/config was not updated: Mail is not a host", errors, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("bob:secret", false)]
+    public void Without_a_logger_an_empty_digest_is_reported_on_standard_error(string digest, bool isEmpty)
+    {
+        var errors = ErrorsOfAdding(options => options.Client.Digest = digest);
+
+        Assert.Equal(isEmpty, errors.Contains("Digest login has an empty password", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -144,6 +140,27 @@ public sealed class ProtectedSettingsTests : IAsyncLifetime
     {
         client.ConnectionString = _zk.ConnectionString;
         client.Adjust = options => options with { Connect = _zk.ConnectAsync };
+    }
+
+    private string ErrorsOfAdding(Action<ZooKeeperConfigurationOptions> configure)
+    {
+        var original = Console.Error;
+        using var errors = new StringWriter();
+        Console.SetError(errors);
+        try
+        {
+            Add(options =>
+            {
+                (options.LoggerFactory, options.Optional, options.ReloadOnChange) = (null, true, false);
+                configure(options);
+            });
+        }
+        finally
+        {
+            Console.SetError(original);
+        }
+
+        return errors.ToString();
     }
 
     private void Add(Action<ZooKeeperConfigurationOptions>? configure = null) =>
