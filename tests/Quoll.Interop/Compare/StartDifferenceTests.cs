@@ -155,7 +155,14 @@ public sealed class StartDifferenceTests
     }
 
     [Theory, EachServer]
-    public async Task Only_Apache_serves_with_an_RSA_key_of_1024_bits(ServerKind kind)
+    public Task Only_Apache_serves_with_an_RSA_key_of_1024_bits(ServerKind kind) =>
+        AssertOnlyApacheServesAsync(kind, "rsa:1024", "key too small");
+
+    [Theory, EachServer]
+    public Task Only_Apache_serves_with_an_Ed25519_key(ServerKind kind) =>
+        AssertOnlyApacheServesAsync(kind, "ed25519", "its algorithm is Ed25519");
+
+    private static async Task AssertOnlyApacheServesAsync(ServerKind kind, string key, string refusal)
     {
         using var authority = await OpenSslAuthority.StartAsync();
         var port = LoopbackPorts.Free();
@@ -164,12 +171,12 @@ public sealed class StartDifferenceTests
         [
             "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory", "ssl.clientAuth=none",
             $"secureClientPort={port}", "secureClientPortAddress=127.0.0.1",
-            $"ssl.keyStore.location={await authority.IssueAsync("server", key: "rsa:1024")}",
+            $"ssl.keyStore.location={await authority.IssueAsync("server", key: key)}",
         ]);
 
         if (kind == ServerKind.Quoll)
         {
-            await AssertRefusesAsync(server, "key too small");
+            await AssertRefusesAsync(server, refusal);
             return;
         }
 

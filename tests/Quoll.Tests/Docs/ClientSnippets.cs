@@ -108,7 +108,7 @@ public sealed class ClientSnippets : SnippetHost
         var (client, stop, used) = (Connect(), Token, new List<byte[]>());
         var changing = ChangeAsync();
 
-        await client.TryCreateAsync("/config");
+        await client.TryCreateAsync("/config", cancellationToken: stop);
         Watched<Znode> config = await client.GetAndWatchAsync("/config", stop);
         Use(config.Value.Data);
         WatchEvent change = await config.Watch.Changed.WaitAsync(stop);

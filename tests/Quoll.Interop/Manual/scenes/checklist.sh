@@ -97,12 +97,17 @@ install_on_all() {
 
 # The steps of tls.md. Meanwhile, another application writes under a lock, which it would lose with its session.
 lock_out_billing() {
+  local pastes=2
   cp -r prod/clients/billing prod/clients/stolen
   cp -r prod/servers/zk1 older-zk1
   as_client app quoll lock /app/lock -- sh -ec 'until test -e locked-out; do quoll put /app/load x; done' &
   local writer=$!
   eventually as_client app quoll get /app/load
   run_from operate/tls --revoke
+  # Step 2. Another paste of step 1 must neither revoke this key, nor replace the copy of the stolen one.
+  cp -r prod/clients/billing prod/clients/handed-out
+  fails . "$block"
+  cmp {prod/clients/stolen,old-billing}/client.pem
   run_from operate/tls 'install.sh --renew'
   for id in 1 2 3; do eventually fails as_client stolen quoll health --ready --server "zk$id:2281"; done
   touch locked-out
@@ -110,6 +115,8 @@ lock_out_billing() {
   quoll doctor | shows 'reject the same revoked certificates'
   block=$(borrow operate/tls old-billing/client.cfg)
   fails . "$block"
+  fails . "$block"
+  as_client handed-out serves zk{1,2,3}:2281
   sh older-zk1/install.sh --renew | shows 'no new revoked key'
   systemctl restart quoll
   serve_securely

@@ -11,6 +11,8 @@ scene_tls() {
   for id in 1 2 3; do ssh "zk$id" sh "prod/servers/zk$id/install.sh" --new; done
   serve_securely
   cmp ca.pem /etc/quoll/ca.pem
+  run 'pkcs12 -export'
+  (cd prod/clients/admin && openssl pkcs12 -in client.p12 -passin file:password -info -noout 2>&1) | shows TripleDES
   as_client admin quoll setAcl / world:anyone:r --server zk1:2281
   as_client admin quoll create /app "" x509:CN=app:cdrwa --server zk1:2281
 
