@@ -35,8 +35,8 @@ public abstract class LoopScene : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        var options = new TestEnsembleOptions { TimeProvider = Clock, TickTime = TimeSpan.FromSeconds(1) };
-        Zk = await Ensembles.StartAsync(options);
+        Zk = await Ensembles.StartAsync(
+            new TestEnsembleOptions { TimeProvider = Clock, TickTime = TimeSpan.FromSeconds(1), EnforceQuota = true });
         var logs = new LoggerFactory([new FakeLoggerProvider(_log)]);
         Client = Connect(own => own with { LoggerFactory = logs, SessionTimeout = TimeSpan.FromSeconds(10) });
         Admin = Connect();
@@ -78,6 +78,13 @@ public abstract class LoopScene : IAsyncLifetime
     protected Task ExpireAsync() => Zk.ExpireSessionAsync(Client.Session!.Id);
 
     protected void SetDiskRoom(bool hasRoom) => Zk.Do(() => Zk.Servers[0].Process.Peer!.OnDiskRoom(hasRoom));
+
+    protected async Task LimitZnodesAsync(string path, int limit)
+    {
+        var quota = $"/zookeeper/quota{path}";
+        await Admin.PutAsync($"{quota}/zookeeper_limits", $"count=-1,bytes=-1=;countHardLimit={limit}");
+        await Admin.TryCreateAsync($"{quota}/zookeeper_stats", "count=0,bytes=0");
+    }
 
     /// <summary>Asserts that a loop has ended by now, and returns its exception.</summary>
     protected static Task<T> EndOfAsync<T>(Task loop)

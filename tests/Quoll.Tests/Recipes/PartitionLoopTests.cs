@@ -163,6 +163,22 @@ public sealed class PartitionLoopTests : LoopScene
     }
 
     [Fact]
+    public async Task A_quota_that_is_used_up_is_logged_and_awaited()
+    {
+        await Admin.CreateAsync(Path);
+        await LimitZnodesAsync(Path, 1);
+        _ = Run("a", 1, (_, token) => TakeAsync(Forever, token));
+
+        Pass(30);
+        Assert.InRange(Logged.Count, 1, 20);
+        Assert.Empty(_starts);
+        await LimitZnodesAsync(Path, 100);
+        Pass(5);
+
+        Assert.Single(_starts);
+    }
+
+    [Fact]
     public async Task Another_number_of_partitions_reaches_the_caller()
     {
         _ = Run("a", 2, (_, token) => TakeAsync(Forever, token), Connect());

@@ -223,6 +223,22 @@ public sealed class QueueLoopTests : LoopScene
         Assert.False(loop.IsCompleted);
     }
 
+    [Fact]
+    public async Task A_quota_that_is_used_up_is_logged_and_awaited()
+    {
+        await PutAsync("a");
+        await LimitZnodesAsync(Path, 1);
+        var loop = Run((_, _) => Task.CompletedTask);
+
+        Pass(12);
+        Assert.Equal((3, 0), (Logged.Count, _attempts.Count));
+        await LimitZnodesAsync(Path, 100);
+        Pass(5);
+
+        Assert.Equal(0, await Queue.CountAsync());
+        Assert.False(loop.IsCompleted);
+    }
+
     [Theory]
     [InlineData("complete", "Do not call CompleteAsync")]
     [InlineData("abandon", "has abandoned the item")]

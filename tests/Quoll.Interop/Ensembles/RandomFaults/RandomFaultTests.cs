@@ -83,7 +83,7 @@ public sealed class RandomFaultTests : IDisposable
             : [.. _disks[number - 1].MountFor(number), .. DiskKeyOf(number)],
     };
 
-    // Server 3 keeps the default, and the last release does not have the key.
+    // Server 3 and the servers of another version keep the default.
     private static string[] DiskKeyOf(int number) =>
         number != 3 && OtherAt(number) is null or Embedded ? ["waitForOwnDisk=false"] : [];
 
