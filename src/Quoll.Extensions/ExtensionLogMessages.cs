@@ -30,7 +30,8 @@ internal static partial class ExtensionLogMessages
     [LoggerMessage(8, LogLevel.Error, "A listener for changes of the configuration below {Path} threw an exception")]
     public static partial void ListenerFailed(this ILogger logger, Exception error, string path);
 
-    [LoggerMessage(9, LogLevel.Warning,
+    // A job writes this to its own log, whose events have the low numbers.
+    [LoggerMessage(620, LogLevel.Warning,
         "This host leads with settings that may be outdated: the provider of the configuration below {Path} has not "
         + "read them within {Seconds} s. Check the provider's connection string and login.")]
     public static partial void LeadsWithoutSettings(this ILogger logger, string path, double seconds);

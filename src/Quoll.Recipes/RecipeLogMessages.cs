@@ -18,28 +18,29 @@ internal static partial class RecipeLogMessages
         + "Unless it is another library's candidate, move it out of the election's path")]
     public static partial void UnknownBlocker(this ILogger logger, string path, string blocker);
 
+    // The loops' numbers differ from those of the client, whose log they share.
     [LoggerMessage(
-        3, LogLevel.Error,
+        103, LogLevel.Error,
         "The work on {Item} failed. The item stays in the queue, and this consumer leaves it alone for {Seconds} s")]
     public static partial void ItemFailed(this ILogger logger, Exception error, string item, double seconds);
 
     [LoggerMessage(
-        4, LogLevel.Error,
+        104, LogLevel.Error,
         "The work on partition {Partition} of {Path} failed. If this member keeps the partition, the work runs again "
         + "in {Seconds} s")]
     public static partial void PartitionFailed(
         this ILogger logger, Exception error, int partition, string path, double seconds);
 
     [LoggerMessage(
-        5, LogLevel.Warning,
+        105, LogLevel.Warning,
         "The work on partition {Partition} of {Path} has ignored its cancellation token for {Seconds} s. This member "
         + "cannot give the partition back, or leave the group, until the work ends")]
     public static partial void TokenIgnored(this ILogger logger, int partition, string path, double seconds);
 
-    [LoggerMessage(6, LogLevel.Warning, "A request of the loop at {Path} failed, and the loop will retry: {Why}")]
+    [LoggerMessage(106, LogLevel.Warning, "A request of the loop at {Path} failed, and the loop will retry: {Why}")]
     public static partial void LoopRefused(this ILogger logger, string path, string why);
 
     [LoggerMessage(
-        7, LogLevel.Warning, "The loop at {Path} has further failures, which are not logged for up to {Seconds} s")]
+        107, LogLevel.Warning, "The loop at {Path} has further failures, which are not logged for up to {Seconds} s")]
     public static partial void FailuresOmitted(this ILogger logger, string path, double seconds);
 }
