@@ -72,7 +72,7 @@ public sealed class IssuerDownloadTests : StoreScratch, IAsyncLifetime
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Other systems may find the valid chain in their cache");
         var issuer = _company.NewAuthority("downloaded", _company.Issuer);
 
-        Assert.NotNull(await RefusalAsync(issuer, offered: issuer, trusted: _company.Issuer));
+        await AssertRefusedAfterDownloadAsync(issuer, trusted: _company.Issuer);
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class IssuerDownloadTests : StoreScratch, IAsyncLifetime
     {
         var root = _company.NewRoot("other");
 
-        Assert.NotNull(await RefusalAsync(root, offered: root, trusted: _company.Issuer));
+        await AssertRefusedAfterDownloadAsync(root, trusted: _company.Issuer);
     }
 
     [Fact]
@@ -88,10 +88,18 @@ public sealed class IssuerDownloadTests : StoreScratch, IAsyncLifetime
     {
         var issuer = _company.NewAuthority("downloaded", _company.NewRoot("root"));
 
-        Assert.NotNull(await RefusalAsync(issuer, offered: issuer, trusted: _company.Root));
+        await AssertRefusedAfterDownloadAsync(issuer, trusted: _company.Root);
     }
 
-    private async Task<string?> RefusalAsync(X509Certificate2 issuer, X509Certificate2 offered, X509Certificate2 trusted)
+    private async Task AssertRefusedAfterDownloadAsync(X509Certificate2 issuer, X509Certificate2 trusted)
+    {
+        Assert.NotNull(await RefusalAsync(issuer, offered: issuer, trusted));
+        if (OperatingSystem.IsLinux())
+            Assert.NotEqual(0, _downloads);
+    }
+
+    private async Task<string?> RefusalAsync(
+        X509Certificate2 issuer, X509Certificate2 offered, X509Certificate2 trusted)
     {
         _offered = offered;
         using var port = new TlsPort([_company.NewServer(issuer, extension: Address)], _company.Root);

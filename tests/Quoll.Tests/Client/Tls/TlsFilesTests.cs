@@ -91,6 +91,8 @@ public sealed class TlsFilesTests : StoreScratch
 
         var expiry = $"this client's certificate expired on {own.NotAfter.ToUniversalTime():u}";
         Assert.Contains(lastDay < 0 ? expiry : "rejected this client", attempt, StringComparison.Ordinal);
+        if (protocols == SslProtocols.None && !attempt.Contains("handshake", StringComparison.Ordinal))
+            Assert.Contains("lack a quorum", attempt, StringComparison.Ordinal);
     }
 
     // Reading the disposed certificate would throw on the thread pool, which ends the process.
