@@ -19,8 +19,8 @@ public readonly record struct CreateOptions
     /// passed.</summary>
     public bool IsDataNull { get; init; }
 
-    /// <summary>True if missing parents are created, too, including the client's root. They are persistent, and have no data. Not for
-    /// transactions.</summary>
+    /// <summary>True if missing parents are created, too, including the client's chroot. They are persistent, and have
+    /// no data. Not for transactions.</summary>
     public bool CreatesParents { get; init; }
 
     public static implicit operator CreateOptions(CreateMode mode) => new() { Mode = mode };

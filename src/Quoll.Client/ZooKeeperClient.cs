@@ -133,7 +133,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
     internal CreateMode ModeOfAncestor(string path) =>
         _containers.Covers(Paths.Join(Root, path)) ? CreateMode.Container : CreateMode.Persistent;
 
-    /// <summary>Creates the client's root znode (<see cref="Root"/>) and its parents, if they do not exist.</summary>
+    /// <summary>Creates the client's chroot (<see cref="Root"/>) and its parents, if they do not exist.</summary>
     public ValueTask CreateRootAsync(CancellationToken cancellationToken = default) =>
         MissingParents.CreateAsync(WithoutRoot, Root, cancellationToken);
 
@@ -160,7 +160,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
 
     /// <summary>Replaces the servers. If the current server is not in the new connection string, the client connects to another
     /// one.</summary>
-    /// <exception cref="ArgumentException">The connection string is invalid or has another root.</exception>
+    /// <exception cref="ArgumentException">The connection string is invalid or has another chroot.</exception>
     public void SetServers(string connectionString) => _host.SetServers(ServerAddresses.Parse(connectionString));
 
     /// <summary>Adds an identity to this client, on the current connection and all later ones.</summary>
@@ -315,7 +315,8 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
         return Send(new ReadManyRequest(Root, batch), cancellationToken).Task;
     }
 
-    /// <summary>The session's ephemeral znodes whose paths begin with <paramref name="prefix"/>, below the client's root.</summary>
+    /// <summary>The session's ephemeral znodes whose paths begin with <paramref name="prefix"/>, below the
+    /// chroot.</summary>
     public ValueTask<string[]> GetEphemeralsAsync(string prefix = "/", CancellationToken cancellationToken = default) =>
         Send(new GetEphemeralsRequest(Root, Valid(prefix)), cancellationToken).Task;
 
@@ -331,7 +332,8 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
         Protocol.Records.MaintenanceAction action, long argument, CancellationToken stop) =>
         Send(new MaintainRequest(action, argument), stop).Task;
 
-    /// <summary>Reads the ensemble's configuration: a line for each server, and the version. The client's root does not apply.</summary>
+    /// <summary>Reads the ensemble's configuration: a line for each server, and the version. The chroot does not
+    /// apply.</summary>
     public ValueTask<Znode> GetConfigAsync(CancellationToken cancellationToken = default) =>
         Send(new GetRequest("", ConfigPath), cancellationToken).Certain;
 

@@ -12,8 +12,8 @@ public sealed record ZooKeeperClientOptions
     /// <summary>The protocol sends times as 32-bit milliseconds.</summary>
     private static readonly TimeSpan MaxTime = TimeSpan.FromMilliseconds(int.MaxValue);
 
-    /// <summary>The servers, and optionally a root for all paths: <c>host1:2181,host2,[::1]:2182/app</c>. The default port is 2181. The
-    /// client resolves names again for each connection.</summary>
+    /// <summary>The servers, and optionally a chroot: <c>host1:2181,host2,[::1]:2182/app</c>. The default port is 2181.
+    /// The client resolves names again for each connection.</summary>
     public required string ConnectionString { get; init; }
 
     /// <summary>The server keeps a session without a connection for this time. It may grant another one; by default, it grants 2 to 20
@@ -74,7 +74,7 @@ public sealed record ZooKeeperClientOptions
     /// <summary>
     /// Recipes create missing ancestors strictly below these paths as containers, which the server deletes after their
     /// last child, with any data and ACL. With <c>/jobs</c>, the lock <c>/jobs/7/lock</c> leaves only <c>/jobs</c>.
-    /// The paths are relative to the root in the connection string. The default is the comma-separated list in the
+    /// The paths are relative to the chroot in the connection string. The default is the comma-separated list in the
     /// environment variable <c>QUOLL_CONTAINERS_BELOW</c>, or none.
     /// </summary>
     public IReadOnlyList<string> ContainersBelow { get; init; } =

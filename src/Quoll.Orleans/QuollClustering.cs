@@ -8,7 +8,7 @@ using Quoll.Orleans;
 namespace Orleans.Hosting;
 
 /// <summary>Orleans clustering on Quoll or Apache ZooKeeper 3.6 or later. The membership table is the znode with the cluster's id, below
-/// the root of the ZooKeeper client.</summary>
+/// the chroot of the ZooKeeper client.</summary>
 public static class QuollClustering
 {
     /// <summary>Keeps the silo's membership table in ZooKeeper.</summary>

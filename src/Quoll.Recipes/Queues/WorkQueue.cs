@@ -134,7 +134,7 @@ public sealed class WorkQueue
     /// </summary>
     /// <remarks>
     /// If the function throws, the exception goes to the client's log, or to standard error if the client has none.
-    /// The item stays in the queue. Other consumers may take the item at once. This loop goes on with other items, and
+    /// The item stays in the queue, and other consumers may take it. This loop goes on with other items, and
     /// retries the item after a pause that doubles from one second to five minutes. It never gives an item up.
     /// </remarks>
     /// <param name="work">

@@ -17,7 +17,7 @@ public sealed class LockSnippets : SnippetHost
         await using LockHandle held = await theLock.AcquireAsync(stop);
         using var lostOrStop = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, stop);
         await WorkAsync(lostOrStop.Token);
-        await held.Fenced.PutAsync("/report", data);               // the server rejects this if the lock is lost
+        await held.Fenced.PutAsync("/report", data, cancellationToken: stop);   // rejected if the lock is lost
         await archive.SaveAsync(data, held.FencingToken);          // rejects tokens below the largest it has seen
 
         Assert.Equal(data, (await client.GetAsync("/report", Token)).Data);

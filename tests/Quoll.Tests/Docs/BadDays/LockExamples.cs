@@ -33,7 +33,7 @@ public sealed class LockExample : HolderExample
         await using LockHandle held = await theLock.AcquireAsync(stop);
         using var lostOrStop = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, stop);
         await WorkAsync(lostOrStop.Token);
-        await held.Fenced.PutAsync("/report", data);               // the server rejects this if the lock is lost
+        await held.Fenced.PutAsync("/report", data, cancellationToken: stop);   // rejected if the lock is lost
         await archive.SaveAsync(data, held.FencingToken);          // rejects tokens below the largest it has seen
     }
 }
@@ -128,8 +128,8 @@ public sealed class ElectionExample : HolderExample
         var election = new LeaderElection(client, "/master", new ElectionOptions { Identity = "host-7" });
         await election.RunAsync(async (leadership, token) =>
         {
-            await WorkAsync(token);                                // cancelled by a loss, and by stop
             await client.TryCreateAsync("/progress", cancellationToken: token);
+            await WorkAsync(token);                                // cancelled by a loss, and by stop
             await leadership.Fenced.SetConfirmedAsync("/progress", data, cancellationToken: token);
         }, stop);
 
