@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text;
 using System.Text.Json;
-using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Admin;
 

@@ -72,6 +72,6 @@ public sealed class JobDetailTests
 
     private sealed class MuteException : Exception
     {
-        public override string Message => string.Format(null, "{1}", Source);
+        public override string Message => Data["missing"]!.ToString()!;
     }
 }

@@ -74,7 +74,7 @@ public sealed class QueueLoopTests : LoopScene
     {
         await PutAsync("bad", "b", "c");
         await Queue.EnqueueAsync("idle"u8.ToArray(), new EnqueueOptions { Priority = 500 });
-        _ = Run((_, _) => _attempts.Count == 1 ? throw new IOException() : TakeAsync(2));
+        _ = Run((_, _) => _attempts.Count == 1 ? throw new IOException() : TakeAsync(2, CancellationToken.None));
         Pass(1);
         await PutAsync("later");
 
@@ -106,7 +106,7 @@ public sealed class QueueLoopTests : LoopScene
         await PutAsync("a", "b", "c");
         _ = Run(async (item, _) =>
         {
-            await TakeAsync(item.Priority == 0 ? 100 : 1);
+            await TakeAsync(item.Priority == 0 ? 100 : 1, CancellationToken.None);
             if (item.Priority == 0)
                 throw new TimeoutException();
         });

@@ -8,7 +8,6 @@ using Microsoft.Extensions.Logging;
 using Quoll.Client;
 using Quoll.Extensions;
 using Quoll.Recipes;
-using Quoll.Tests.Testing;
 
 #pragma warning disable QUOLL002 // The page shows the experimental methods.
 

@@ -99,7 +99,7 @@ internal sealed class Summary : IScheduledJob
 /// <summary>The provider must follow each change, and the first leader must begin with the stored setting.</summary>
 public sealed class SettingsExample : Example
 {
-    private volatile IConfiguration? _configuration;
+    private volatile ConfigurationManager? _configuration;
     private int _limit;
 
     protected override async Task RunAsync(ZooKeeperClient client, CancellationToken stop)
