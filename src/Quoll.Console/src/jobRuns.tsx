@@ -24,7 +24,7 @@ export function JobRuns({ runs, now }: { runs: ListedRun[]; now: number }) {
           {runs.map((run, index) => (
             <tbody key={index}>
               <Run {...{ run, longest, now }} />
-              {run.detail && <Note kind="detail second" text={run.detail} />}
+              {run.detail && <Note kind="reason second" text={run.detail} />}
               {/* Every job that has run for a while has a gap after its oldest run. */}
               {run.isAfterGap && index < runs.length - 1 && (
                 <Note kind="gap third" text="Other runs, if any, are not listed." />

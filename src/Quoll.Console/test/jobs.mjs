@@ -59,6 +59,9 @@ export async function checkJobs({ mock, open, visit, check }) {
   check('a gap is shown only between two runs', (await cells('.gap')).length === 1);
   const bars = await page.locator('.runs .meter i').evaluateAll(all => all.map(bar => parseInt(bar.style.width)));
   check('the slowest run has the longest bar', bars.join() === '100,15', bars.join());
+  const widthOf = async selector => (await page.locator(selector).first().boundingBox()).width;
+  const [reason, row] = [await widthOf('.runs td:has-text("Connection refused")'), await widthOf('.runs tr')];
+  check('a reason has the width of the table', reason > row - 2, `${reason} of ${row}`);
   page = await open('#/recipes/jobs/edited');
   await page.waitForSelector('.runs >> text=Connection refused');
 
