@@ -80,3 +80,19 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 20m
         exp_samples: []
+  # The last counts that a former leader has pushed stay visible. Only those of the present leader count.
+  - interval: 1m
+    input_series:
+      - { series: 'quoll_info{instance="former", state="leader"}', values: 1 0x20 }
+      - { series: 'quoll_info{instance="present", state="leader"}', values: 0 1x20 }
+      - { series: 'synced_followers{instance="former"}', values: 1x20 }
+      - { series: 'synced_followers{instance="present"}', values: 1x20 }
+      - { series: 'synced_non_voting_followers{instance="former"}', values: 0x20 }
+      - { series: 'synced_non_voting_followers{instance="present"}', values: 0x20 }
+      - { series: 'quorum_size{instance="former"}', values: 3x20 }
+      - { series: 'quorum_size{instance="present"}', values: 3x20 }
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="VoterMissing", instance="present"}', value: 1 }

@@ -21,7 +21,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} finds no leader: a quorum of the servers cannot reach each other."
       - alert: VoterMissing
-        expr: synced_followers - synced_non_voting_followers + 1 < quorum_size
+        # If servers push their metrics, the last counts of a former leader stay visible for minutes.
+        expr: synced_followers - synced_non_voting_followers + 1 < quorum_size unless on(job, instance) quoll_info{state="leader"} == 0
         for: 5m
         annotations:
           summary: "Not all voters follow {{ $labels.instance }}."

@@ -136,7 +136,7 @@ public sealed partial class PrometheusTests : IDisposable
         // The dashboard's first panel lists each server once.
         async Task UntilHealthyAsync()
         {
-            await UntilFiringAsync("NoServerFound|NoLeader|NoLease", 0);
+            await UntilFiringAsync("NoServerFound|NoLeader|NoLease|VoterMissing", 0);
             await UntilAsync(QueriesOf(Repository("dashboard.json"), "quoll").First(), results => results == 3);
         }
     }
