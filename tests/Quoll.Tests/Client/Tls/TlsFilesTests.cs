@@ -152,6 +152,14 @@ public sealed class TlsFilesTests : StoreScratch
         Assert.NotNull(TlsFromPemFiles(null, Write("crt", _company.Chain), Write("PRIVATE KEY", _company.Key)));
 
     [Fact]
+    public void A_missing_file_is_named_although_its_path_is_valid_Base64()
+    {
+        var path = "/var/lib/kubelet/pods/0123456789abcdef0123456789abcdef/volumes/secret/ca";
+
+        Assert.Contains(path, Assert.Throws<ArgumentException>(() => TlsFromPemFiles(path)).Message);
+    }
+
+    [Fact]
     public void An_unusable_setting_is_named_with_its_cause()
     {
         var (app, password) = (_company.App, CompanyCertificates.Password);
