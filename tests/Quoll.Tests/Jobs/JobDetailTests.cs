@@ -3,7 +3,7 @@ using static Quoll.Tests.Jobs.JobScene;
 
 namespace Quoll.Tests.Jobs;
 
-/// <summary>What the record and the log say about the end of a run.</summary>
+/// <summary>The texts for the end of a run, in the record and in the log.</summary>
 public sealed class JobDetailTests
 {
     private static readonly IOException Cause = new("Connection refused");

@@ -95,7 +95,7 @@ public abstract class Example : IAsyncLifetime
     /// <summary>The code of the page.</summary>
     protected abstract Task RunAsync(ZooKeeperClient client, CancellationToken stop);
 
-    /// <summary>What the page says of a day. If the page says nothing, the example must go on until a stop.</summary>
+    /// <summary>The reaction that the page describes. Without one, the example must go on until a stop.</summary>
     protected virtual Reaction On(BadDay day) =>
         day is BadDay.Stop or BadDay.StopWithoutServers ? Reaction.IsCancelled : Reaction.GoesOn;
 

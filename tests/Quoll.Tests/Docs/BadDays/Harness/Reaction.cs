@@ -1,6 +1,6 @@
 namespace Quoll.Tests.Docs.BadDays;
 
-/// <summary>What an example does on a bad day.</summary>
+/// <summary>The reaction of an example to a bad day.</summary>
 public sealed record Reaction(string Description)
 {
     public static Reaction GoesOn { get; } = new("goes on");
