@@ -162,16 +162,19 @@ public sealed class StartDifferenceTests
     public Task Only_Apache_serves_with_an_Ed25519_key(ServerKind kind) =>
         AssertOnlyApacheServesAsync(kind, "ed25519", "its algorithm is Ed25519");
 
+    // The store is PKCS#12, because Apache's server reads no Ed25519 key from PEM.
     private static async Task AssertOnlyApacheServesAsync(ServerKind kind, string key, string refusal)
     {
         using var authority = await OpenSslAuthority.StartAsync();
+        await authority.IssueAsync("server", key: key);
+        await authority.RunAsync("openssl pkcs12 -export -in server.pem -out server.p12 -passout pass:example");
         var port = LoopbackPorts.Free();
         await using var server = ServerProcess.Create(kind);
         server.Configure(
         [
             "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory", "ssl.clientAuth=none",
             $"secureClientPort={port}", "secureClientPortAddress=127.0.0.1",
-            $"ssl.keyStore.location={await authority.IssueAsync("server", key: key)}",
+            $"ssl.keyStore.location={authority.File("server.p12")}", "ssl.keyStore.password=example",
         ]);
 
         if (kind == ServerKind.Quoll)

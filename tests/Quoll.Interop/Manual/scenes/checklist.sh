@@ -97,6 +97,7 @@ install_on_all() {
 
 # The steps of tls.md. Meanwhile, another application writes under a lock, which it would lose with its session.
 lock_out_billing() {
+  # shellcheck disable=SC2034 # steps.sh reads it. As with paste_twice, each block runs twice, but only here.
   local pastes=2
   cp -r prod/clients/billing prod/clients/stolen
   cp -r prod/servers/zk1 older-zk1
