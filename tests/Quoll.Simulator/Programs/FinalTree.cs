@@ -74,7 +74,6 @@ internal sealed class FinalTree
         return values;
     }
 
-    // The parts of a multi that was refused are error transactions.
     private void ForEach(Visit visit)
     {
         foreach (var zxid in _simulation.Ledger.Committed)
@@ -87,7 +86,14 @@ internal sealed class FinalTree
                 continue;
             }
 
-            foreach (var part in MultiTxn.Read(ref reader).Txns)
+            // The log of a refused multi keeps the parts before the error, although the servers apply none of them.
+            var parts = MultiTxn.Read(ref reader).Txns;
+            var isRefused = false;
+            foreach (var part in parts)
+                isRefused |= (OpCode)part.Type == OpCode.Error;
+            if (isRefused)
+                continue;
+            foreach (var part in parts)
             {
                 var body = new JuteReader(part.Body.Span);
                 visit((OpCode)part.Type, ref body);
