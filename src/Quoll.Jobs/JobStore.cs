@@ -15,6 +15,13 @@ internal sealed class JobStore(ZooKeeperClient client, JobPlan plan, LockHandle 
     /// <summary>After a trial write, the list of runs may grow by this many bytes without another one.</summary>
     private const int GrowthPerTrial = 512;
 
+    /// <summary>
+    /// A server refuses a request above its <c>jute.maxbuffer</c> only by closing the connection. So a leader gives up
+    /// the list of runs once this many of its trial writes in a row have lost their connection. A sync succeeds between
+    /// any two of them, so an outage counts once. The number is high enough that an unreliable network keeps the list.
+    /// </summary>
+    private const int MaxLostTrials = 8;
+
     /// <summary>The part of a quota that the list of runs leaves for all other writes.</summary>
     private static readonly byte[] QuotaReserve = new byte[8192];
 
@@ -29,7 +36,8 @@ internal sealed class JobStore(ZooKeeperClient client, JobPlan plan, LockHandle 
     private Protocol.Records.Stat? _stat;   // null while the server has no record
     private long _lastRequest;   // a request is known by its czxid
     private long _ignoredRequest;
-    private int? _roomForRuns = 0;   // the list's longest length without a trial write; null once a quota was full
+    private int? _roomForRuns = 0;   // the list's longest length without a trial write; null once a trial has failed
+    private int _lostTrials;
 
     /// <summary>The server's time, continued by the monotonic clock since <see cref="ReadClockAsync"/>.</summary>
     public DateTimeOffset Now =>
@@ -110,7 +118,7 @@ internal sealed class JobStore(ZooKeeperClient client, JobPlan plan, LockHandle 
             _unconfirmed = record;
             var results = await leadership.Fenced.CommitAsync(write, cancellation).ConfigureAwait(false);
             (_known, _stored, _stat, _unconfirmed) = (record, record, results[0].Stat ?? default, null);
-            _roomForRuns = room;
+            (_roomForRuns, _lostTrials) = (room, 0);
             return true;
         }
         catch (TransactionFailedException e) when (e is { Error: ErrorCode.NoAuth, FailedIndex: 1 } && takesRequest)
@@ -128,6 +136,13 @@ internal sealed class JobStore(ZooKeeperClient client, JobPlan plan, LockHandle 
         }
         catch (ZooKeeperException e) when (IsConflict(e) || Retry.Passes(e))
         {
+            var hadTrial = room != _roomForRuns;
+            if (hadTrial && e is ConnectionLossException && ++_lostTrials == MaxLostTrials)
+            {
+                logger.TrialWritesLost(plan.Path, _lostTrials);
+                _roomForRuns = null;
+            }
+
             // After the sync, a lost request cannot arrive any more.
             await _pauses.PauseAsync(cancellation).ConfigureAwait(false);
             await _client.RepeatAsync(token => _client.SyncAsync(plan.Path, token), cancellation).ConfigureAwait(false);

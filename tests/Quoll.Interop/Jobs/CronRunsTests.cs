@@ -80,4 +80,21 @@ public sealed class CronRunsTests
         Assert.Single(await shell.DoAsync("cron", "/tight/job", "--runs", "-o", "json"));
         Assert.InRange((await shell.DoAsync("cron", "/wide/job", "--runs", "-o", "json")).Length, 2, 10);
     }
+
+    [Theory]
+    [EachServer]
+    public async Task A_job_runs_without_a_list_on_a_server_that_takes_only_short_requests(ServerKind kind)
+    {
+        await using var server = await ServerProcess.StartAsync(
+            kind, new Dictionary<string, string> { ["JDK_JAVA_OPTIONS"] = "-Djute.maxbuffer=4096" });
+        var shell = new QuollShell(server.Address);
+        using var job = shell.Start("cron", Job, "--schedule", "@every_second", "--", "true");
+
+        await UntilLoggedAsync(job, "keeps no list");
+        await UntilLoggedAsync(job, "succeeded in its run");
+        await UntilLoggedAsync(job, "succeeded in its run");
+        await StopAsync(job);
+
+        Assert.Single(await shell.DoAsync("cron", Job, "--runs", "-o", "json"));
+    }
 }
