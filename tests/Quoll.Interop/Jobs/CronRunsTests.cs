@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Quoll.Client;
+using Quoll.Interop.Security;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
 using static Quoll.Interop.Jobs.CronScene;
@@ -96,5 +97,25 @@ public sealed class CronRunsTests
         await StopAsync(job);
 
         Assert.Single(await shell.DoAsync("cron", Job, "--runs", "-o", "json"));
+    }
+
+    [Fact]
+    [Trait("server", "Quoll")]
+    public async Task On_the_ensemble_of_init_each_leader_gives_up_a_list_that_exceeds_the_buffer_and_goes_on()
+    {
+        await using var ensemble = new InitEnsemble();
+        await ensemble.StartAsync("app", "jute.maxbuffer=4096");
+        using var job = new MixedJob(ensemble);
+        var program = ServerCommand.QuollProgram;
+
+        job.Start(program);
+        await job.UntilRunsByAsync(program);
+
+        // A leader resigns after a failure, and tries the list again in its next term.
+        await job.FailOnceAsync();
+        await job.UntilRunsByAsync(program);
+        await job.StopAsync(program);
+
+        Assert.Single(job.CheckRuns());
     }
 }
