@@ -3,14 +3,12 @@
 # on the same server, in turn. Prints the medians of all rounds as Markdown.
 # Needs a JDK, libzookeeper-mt-dev, libzookeeper-st2 and python3-kazoo.
 #   bench/clients.sh [options of lib.sh] [part...]
-# Parts: reads delays cache; all these by default. The part locks measures the rate of uncontended locks.
+# Parts: reads cache; all these by default. The part locks measures the rate of uncontended locks.
 cd "$(dirname "$0")/.."
 . bench/lib.sh
 seconds=0.5
-parse_arguments "reads delays cache locks" "$@"
-default_to reads delays cache
-delay=20   # milliseconds, one way
-proxy_port=29189
+parse_arguments "reads cache locks" "$@"
+default_to reads cache
 
 build_all
 say "building the clients"
@@ -78,24 +76,6 @@ run_locks() {
     done
   done
   publish_output - client_table locks kazoo quoll
-}
-
-run_delays() {
-  local kinds=(quoll)
-  "${dotnet_benchmarks[@]}" client "$address" proxy "$proxy_port" "$delay" > /dev/null &
-  pid[proxy]=$!
-  until (: < "/dev/tcp/127.0.0.1/$proxy_port") 2> /dev/null; do kill -0 "${pid[proxy]}"; sleep 0.1; done
-  kazoo "127.0.0.1:$proxy_port" delays /delays/kazoo "$delay" "$rounds" | note delays kazoo
-  quoll_client "127.0.0.1:$proxy_port" delays /delays/quoll "$delay" "$rounds" | note delays quoll
-  stop proxy
-  {
-    echo "| one-way delays | kazoo | Quoll.Recipes |"
-    echo "|---|---|---|"
-    echo "| acquire, uncontended | $(of delays kazoo acquire) | $(of delays quoll acquire) |"
-    echo "| release | $(of delays kazoo release) | $(of delays quoll release) |"
-    echo "| from the release until the second in the queue holds the lock | $(of delays kazoo hand_over) | $(of delays quoll hand_over) |"
-    echo "| the same for the third in the queue | | $(of delays quoll later) |"
-  } | publish client-delays
 }
 
 run_cache() {

@@ -2,12 +2,10 @@
 
   kazooload.py HOST:PORT reads PATH OUTSTANDING SECONDS
   kazooload.py HOST:PORT locks PATH OUTSTANDING SECONDS
-  kazooload.py HOST:PORT delays PATH DELAY_MS ROUNDS
 
-Prints fields "name=value" as the other programs do. Delays are in units of DELAY_MS, the network's one-way delay.
+Prints fields "name=value" as the other programs do.
 """
 import resource
-import statistics
 import sys
 import threading
 import time
@@ -63,38 +61,10 @@ def locks(client, path, outstanding, seconds):
     measure(float(seconds), int(outstanding), one)
 
 
-def delays(first, second, path, delay, rounds):
-    unit = float(delay) / 1000
-    taken = {"acquire": [], "release": [], "hand_over": []}
-    with first.Lock(path):
-        pass  # creates the path
-    for _ in range(int(rounds)):
-        held, wanted = first.Lock(path), second.Lock(path)
-        began = time.monotonic()
-        held.acquire()
-        taken["acquire"].append(time.monotonic() - began)
-        got = []
-        waiter = threading.Thread(target=lambda: (wanted.acquire(), got.append(time.monotonic())))
-        waiter.start()
-        while len(wanted.contenders()) < 2:
-            pass
-        time.sleep(8 * unit)  # by now the waiter has sent all its requests
-        began = time.monotonic()
-        held.release()
-        taken["release"].append(time.monotonic() - began)
-        waiter.join()
-        taken["hand_over"].append(got[0] - began)
-        wanted.release()
-    print(" ".join(f"{name}={statistics.median(times) / unit:.1f}" for name, times in taken.items()))
-
-
 def main():
     address, what, *rest = sys.argv[1:]
     client = connect(address)
-    if what == "delays":
-        delays(client, connect(address), *rest)
-    else:
-        {"reads": reads, "locks": locks}[what](client, *rest)
+    {"reads": reads, "locks": locks}[what](client, *rest)
     client.stop()
 
 

@@ -14,7 +14,6 @@ internal static class ClientLoad
     private const string Usage = """
         client HOST:PORT reads PATH OUTSTANDING SECONDS
         client HOST:PORT locks PATH OUTSTANDING SECONDS
-        client HOST:PORT delays PATH DELAY_MS ROUNDS
         client HOST:PORT resume|resync PATH ROUNDS
         client HOST:PORT proxy PORT DELAY_MS
         client HOST:PORT recipes < LOADS
@@ -31,9 +30,6 @@ internal static class ClientLoad
                 return 0;
             case [var server, "locks", var path, var outstanding, var seconds]:
                 await LocksAsync(server, path, int.Parse(outstanding, CultureInfo.InvariantCulture), Seconds(seconds));
-                return 0;
-            case [var server, "delays", var path, var delay, var rounds]:
-                await Delays.MeasureAsync(server, path, Milliseconds(delay), int.Parse(rounds, CultureInfo.InvariantCulture));
                 return 0;
             case [var server, "resume" or "resync", var path, var rounds]:
                 await new CacheReturn(server, path)
