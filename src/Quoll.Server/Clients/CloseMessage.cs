@@ -22,7 +22,6 @@ internal readonly record struct CloseMessage(int Id, LogLevel Level, string Text
     /// <param name="value">The number that belongs to the reason, such as an opcode or a size.</param>
     /// <param name="detail">For a limit on connections, or a failure of TLS: which one.</param>
     /// <param name="maxFrame">The value of <c>jute.maxbuffer</c>.</param>
-#pragma warning disable CS8524 // A default case would hide the reasons that have none of their own.
     public static CloseMessage Of(CloseReason reason, long value, string detail, int maxFrame) => reason switch
     {
         CloseReason.ClientLeft => new(760, Debug, "the client has disconnected, or the connection is broken"),
@@ -85,7 +84,6 @@ internal readonly record struct CloseMessage(int Id, LogLevel Level, string Text
         CloseReason.UnreadCommand => new(779, Information,
             "it did not read the reply to its four-letter word within nio.sessionlessCnxnTimeout"),
     };
-#pragma warning restore CS8524
 
     private static CloseMessage Refusal(string text) => new(RefusalId, Warning, text);
 

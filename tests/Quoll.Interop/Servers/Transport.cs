@@ -35,9 +35,8 @@ internal static class Transports
         public ServerKind Kind => transport == Transport.Apache ? ServerKind.Apache : ServerKind.Quoll;
 
         public string Setting => transport == Transport.Epoll ? "nio.epoll=true" : "nio.epoll=false";
-    }
 
-    // Inside the extension block, the compiler of SDK 10.0.100 reports CS8620 for each argument of "params".
-    public static Task<ServerProcess> StartAsync(this Transport transport, params string[] settings) =>
-        ServerProcess.StartAsync(transport.Kind, [transport.Setting, .. settings]);
+        public Task<ServerProcess> StartAsync(params string[] settings) =>
+            ServerProcess.StartAsync(transport.Kind, [transport.Setting, .. settings]);
+    }
 }
