@@ -32,7 +32,8 @@ case ${1:-} in
     child=("Z:$built/Quoll.Cli/quoll.exe") stop_signal=INT
     tests=("${of_all[@]}" "${of_windows[@]}") ;;
   linux-arm64)
-    emulator=(qemu-aarch64 -cpu cortex-a72 -L "$built/root")
+    # On a processor without LSE, .NET ignores the prebuilt code, and compiles all of it again.
+    emulator=(qemu-aarch64 -cpu neoverse-n1 -L "$built/root")
     program=("${emulator[@]}" "$built/Quoll.Cli/quoll") sample=("${emulator[@]}" "$built/HoldALock/HoldALock")
     child=("${program[@]}")
     tests=("${of_all[@]}" "${of_linux[@]}") ;;
