@@ -6,10 +6,13 @@ cd "$(dirname "$0")"
 usage() {
   cat <<END
 Usage:
-  ./test.sh           the tier server: the unit tests, the simulator, and real servers with failovers and crashes
-  ./test.sh quick     the unit tests; needs only the .NET SDK
-  ./test.sh lint      the format of C# files, and the linters of scripts and workflows
-  ./test.sh features  a fixed selection of tests that reaches each part of the product; CI runs it after server and lint
+  ./test.sh           the tier server: the quick unit tests, and real servers with failovers and crashes
+  ./test.sh quick     only those unit tests; needs only the .NET SDK
+  ./test.sh FOLDER... [OPTION...]
+                      folders of tests/Quoll.Interop, such as Shell, or classes, such as Ensembles.KillTests; the
+                      options are the test runner's
+  ./test.sh lint      the format and the layout of the code, and the linters of scripts and workflows
+  ./test.sh features  the simulator, and tests that reach each part of the product; CI runs it after server and lint
   ./test.sh extended  the other tests: the long ones, and the repetitions on Apache's server
   ./test.sh full      the tiers server, lint, features and extended; a release requires it
   ./test.sh [--no-build] TIER...
@@ -55,6 +58,10 @@ case $tier in
   server | lint | features | extended) ;;
   --no-build) [[ ${1:-} =~ ^(server|lint|features|extended)$ ]] || refuse "--no-build needs the name of a tier" ;;
   faults | platforms | bench | nightly) ;;
+  [[:upper:]]*)
+    set -- "$tier" "$@"
+    tier=folders
+    ;;
   *) refuse "there is no tier '$tier'" ;;
 esac
 command -v dotnet > /dev/null || { echo "test.sh: install the .NET 11 SDK, and put dotnet on the PATH" >&2; exit 2; }
@@ -63,6 +70,7 @@ command -v dotnet > /dev/null || { echo "test.sh: install the .NET 11 SDK, and p
 if [ "$tier" = --no-build ]; then keep_logs_in "artifacts/tests/$1"; else keep_logs_in "artifacts/tests/$tier"; fi
 case $tier in
   quick) . tests/tiers/quick.sh ;;
+  folders) . tests/tiers/folders.sh "$@" ;;
   full)
     tested=$(clean_commit)
     . tests/tiers/full.sh server lint features extended

@@ -15,6 +15,11 @@ internal sealed class Tiers(IXunitTestAssembly assembly) : XunitTestFrameworkDis
     [
         "Crash.*", "Disk.*", "Faults.*", "Sessions.*", "Clients.KazooTests.*", "Ensembles.KillTests.*",
         "Ensembles.PartitionTests.*",
+
+        // One quick test each of the console's API, a recipe, TLS and the shell.
+        "Admin.ApiTests.Znodes_are_shown*", "Recipes.LockTests.A_lock_has_one_holder*",
+        "Security.TlsClientTests.A_client_stands_in*(hasCertificate: True)",
+        "Shell.ShellCommandTests.Subtrees_are_drawn*",
     ];
 
     /// <summary>The exceptions to <see cref="Extended"/>, so that CI reaches each part of the product.</summary>
@@ -29,6 +34,9 @@ internal sealed class Tiers(IXunitTestAssembly assembly) : XunitTestFrameworkDis
         "Manual.ManualTests.The_commands_and_options*",
         "Packages.DebianPackageTests.The_commands_of_the_page*",
         "Samples.MasterElectionTests.The_demonstration*", "Samples.OrdersTests.*",
+
+        // These run on Apache's server, but repeat nothing: they test what our client does only there.
+        "Sessions.ResumeTests.*(kind: Apache*", "Sessions.TlsTests.*",
     ];
 
     /// <summary>Tests that take long. So are all that run alone, or repeat a test on Apache's server.</summary>
@@ -81,11 +89,11 @@ internal sealed class Tiers(IXunitTestAssembly assembly) : XunitTestFrameworkDis
             return "nightly";
         if (IsIn(Features))
             return "features";
-        if (Has("runs", "alone"))
+        if (Has("runs", "alone") || Has("server", "Apache"))
             return "extended";
         if (IsIn(Server))
             return "server";
-        return IsIn(Extended) || Has("server", "Apache") ? "extended" : "features";
+        return IsIn(Extended) ? "extended" : "features";
 
         bool Has(string trait, string value) => test.Traits.GetValueOrDefault(trait)?.Contains(value) ?? false;
 

@@ -6,6 +6,7 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace Quoll.Tests;
 
 /// <summary>The dependencies between folders that <c>docs/internals/architecture.md</c> allows.</summary>
+[Trait(Tier.Trait, Tier.Lint)]
 public class FolderTests
 {
     /// <summary>The files of a project that are in no folder.</summary>
@@ -38,6 +39,13 @@ public class FolderTests
     };
 
     private static readonly ConcurrentDictionary<string, List<(string From, string To, string Text)>> Uses = [];
+
+    // Compilations that share a reference read its assembly only once.
+    private static readonly PortableExecutableReference[] Assemblies =
+    [
+        .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
+            .Select(path => MetadataReference.CreateFromFile(path)),
+    ];
 
     [Theory]
     [InlineData(
@@ -106,9 +114,7 @@ public class FolderTests
         var name = project == "Cli" ? "quoll" : $"Quoll.{project}";
         var trees = Repository.CodeBelow($"src/Quoll.{project}").Select(file => (SyntaxTree)file.Tree.Value)
             .Append(CSharpSyntaxTree.ParseText(ImplicitUsings, Repository.ParseOptions));
-        var references = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Where(path => Path.GetFileNameWithoutExtension(path) != name)
-            .Select(path => MetadataReference.CreateFromFile(path));
+        var references = Assemblies.Where(assembly => Path.GetFileNameWithoutExtension(assembly.FilePath) != name);
         var options = new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, allowUnsafe: true);
         var compilation = CSharpCompilation.Create(name, trees, references, options);
         var errors = compilation.GetDeclarationDiagnostics().Where(error => Unresolved.Contains(error.Id));

@@ -107,6 +107,22 @@ test_project() {
   "${command[@]}" dotnet test --no-ansi --output Detailed --test-modules "artifacts/bin/$1/release/$1.dll" "${@:2}"
 }
 
+# The program records the time of its build. A new time would make each edit of a library recompile the unit tests.
+build_units() {
+  dotnet build tests/Quoll.Tests --configuration Release -p:SOURCE_DATE_EPOCH=0
+  report "the unit tests are built"
+}
+
+# Usage: test_units TIER
+# Runs the unit tests of a tier, which tests/Quoll.Tests/Tier.cs describes.
+test_units() {
+  case $1 in
+    server) test_project Quoll.Tests --filter-not-trait 'tier=*' ;;
+    extended) test_project Quoll.Tests --filter-trait tier=extended ;;
+    *) test_project Quoll.Tests --filter-trait "tier=$1" --filter-not-trait tier=extended ;;
+  esac
+}
+
 # The last row of the table of releases names the commit.
 last_release=$(sed -nE 's/^\| [0-9.]+ \| ([0-9a-f]{7,}) \|.*/\1/p' RELEASING.md | tail -n 1)
 

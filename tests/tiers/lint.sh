@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The tier lint: the format of C# files, the workflows, and all scripts that unlinted.txt does not exempt.
+# The tier lint: the format and layout of the code, the workflows, and all scripts that unlinted.txt does not exempt.
 
 # Prints the files of the working tree, including those that are not committed yet. This needs no history.
 linted_files() {
@@ -45,7 +45,9 @@ run_linter() {
 }
 
 run_lint() {
-  local start=$SECONDS
+  local start=$SECONDS unit
+  run_unit_tests lint &
+  unit=$!
   [ -z "$(missing_of shellcheck mypy)" ] || [ -n "$(why_no_installation)" ] || install shellcheck mypy
   install_from_conda ruff ruff=0.16
   install_from_conda actionlint actionlint
@@ -57,5 +59,6 @@ run_lint() {
 
   # The build runs the analyzers, and the rules of style that have a severity. This checks the layout.
   run_part lint-csharp dotnet format whitespace --folder --exclude artifacts --verify-no-changes
+  await_jobs "$unit"
   record_time "the tier lint" $((SECONDS - start)) 'lint-*'
 }

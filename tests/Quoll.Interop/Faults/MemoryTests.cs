@@ -94,7 +94,7 @@ public sealed class MemoryTests
 
     [Theory]
     [InlineData(ServerKind.Quoll, ErrorCode.SystemError)]
-    [InlineData(ServerKind.Apache, ErrorCode.Ok)]
+    [InlineData(ServerKind.Apache, ErrorCode.Ok, Traits = ["server", "Apache"])]
     [Keys("treeSizeLimitInKb")]
     public async Task Only_Quoll_has_a_limit_for_the_tree(ServerKind kind, ErrorCode error)
     {
@@ -108,7 +108,7 @@ public sealed class MemoryTests
     [Theory]
     [InlineData(ServerKind.Quoll, false)]
     [InlineData(ServerKind.Quoll, true)]
-    [InlineData(ServerKind.Apache, true)]
+    [InlineData(ServerKind.Apache, true, Traits = ["server", "Apache"])]
     public async Task Only_Quoll_closes_stalled_readers_whose_copies_block_a_large_read(ServerKind kind, bool copies)
     {
         const int Readers = 24;

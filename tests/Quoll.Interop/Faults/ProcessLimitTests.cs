@@ -7,7 +7,7 @@ public sealed class ProcessLimitTests
 {
     [Theory]
     [InlineData(ServerKind.Quoll)]
-    [InlineData(ServerKind.Apache)]
+    [InlineData(ServerKind.Apache, Traits = ["server", "Apache"])]
     public async Task A_server_takes_more_clients_than_its_soft_limit_of_files(ServerKind kind)
     {
         string[] program = ["prlimit", "--nofile=200:1000", ServerCommand.For(kind, "zoo.cfg").FileName];

@@ -27,7 +27,7 @@ public sealed class ResumeTests : IAsyncDisposable
 
     [Theory]
     [InlineData(ServerKind.Quoll, "Created /a,DataChanged /a,Deleted /a")]
-    [InlineData(ServerKind.Apache, "Resync /")]
+    [InlineData(ServerKind.Apache, "Resync /", Traits = ["server", "Apache"])]
     public async Task A_stream_has_the_missed_events_or_a_resync_also_after_a_restart(ServerKind kind, string expected)
     {
         await StartAsync(kind);
@@ -77,7 +77,7 @@ public sealed class ResumeTests : IAsyncDisposable
 
     [Theory]
     [InlineData(ServerKind.Quoll)]
-    [InlineData(ServerKind.Apache)]
+    [InlineData(ServerKind.Apache, Traits = ["server", "Apache"])]
     public async Task A_restart_repairs_a_cache_after_changes_of_acls_that_are_only_in_the_snapshot(ServerKind kind)
     {
         await StartAsync(kind, "snapCount=100");

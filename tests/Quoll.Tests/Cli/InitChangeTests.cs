@@ -4,6 +4,7 @@ using Quoll.Cli.Init;
 namespace Quoll.Tests.Cli;
 
 /// <summary>The options --set, --remove and --change-ca.</summary>
+[Trait(Tier.Trait, Tier.Features)]
 public sealed class InitChangeTests : InitScratch
 {
     private const string Fourth = "server.4=zk4:2888:3888";

@@ -5,6 +5,7 @@ using Quoll.Server.Tls;
 
 namespace Quoll.Tests.Cli;
 
+[Trait(Tier.Trait, Tier.Features)]
 public sealed class InitTests : InitScratch
 {
     [Fact]

@@ -5,6 +5,7 @@ namespace Quoll.Tests.Fuzz;
 /// <summary>
 /// Runs the inputs that earlier fuzzing found, and a few random changes of them. <c>./test.sh nightly</c> makes long runs.
 /// </summary>
+[Trait(Tier.Trait, Tier.Features)]
 public class FuzzTests
 {
     public static TheoryData<string> Targets => [.. FuzzTargets.Names];

@@ -4,6 +4,7 @@ using static Quoll.Simulator.Disks.DiskState;
 namespace Quoll.Tests.Simulator;
 
 /// <summary>A sample of the combinations of disks. The nightly tier runs them all.</summary>
+[Trait(Tier.Trait, Tier.Features)]
 public sealed class DiskRunTests
 {
     // The step has no factor 7, so the seeds differ in the disks of all servers.

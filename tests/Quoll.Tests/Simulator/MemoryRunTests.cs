@@ -3,6 +3,7 @@ using Quoll.Simulator.Memory;
 namespace Quoll.Tests.Simulator;
 
 /// <summary>Simulated ensembles under loads that need memory.</summary>
+[Trait(Tier.Trait, Tier.Features)]
 public sealed class MemoryRunTests
 {
     [Fact]

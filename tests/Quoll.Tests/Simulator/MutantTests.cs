@@ -5,6 +5,7 @@ namespace Quoll.Tests.Simulator;
 /// <summary>
 /// The source changes that the simulator must notice (<c>tests/Quoll.Simulator/Mutants</c>). <c>./test.sh nightly</c> runs them.
 /// </summary>
+[Trait(Tier.Trait, Tier.Features)]
 public sealed class MutantTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using Quoll.Simulator.Programs;
 namespace Quoll.Tests.Simulator;
 
 /// <summary>Processes that use the client and its recipes, against an ensemble, through faults of servers, network and processes.</summary>
+[Trait(Tier.Trait, Tier.Features)]
 public sealed class ProgramTests
 {
     private const int Milliseconds = 60_000;

@@ -3,6 +3,7 @@ using Quoll.Simulator.Slow;
 namespace Quoll.Tests.Simulator;
 
 /// <summary>Simulated ensembles with slow links, disks and clients.</summary>
+[Trait(Tier.Trait, Tier.Features)]
 public sealed class SlowRunTests
 {
     public static TheoryData<Hardship> Hardships => [.. SlowRun.HardshipsOf(isMixed: false)];
