@@ -16,6 +16,8 @@ else if (args is ["write-work"])
     await StoredWork.WriteAsync();
 else if (args is ["read-work"])
     await StoredWork.ReadAsync();
+else if (args is ["delay-items"])
+    await StoredDelay.RunAsync();
 else
     await Build(args).RunAsync();
 

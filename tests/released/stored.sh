@@ -395,6 +395,70 @@ check_work() {
   crash
 }
 
+# The status of a paused queue has the exit code 1.
+is_paused() { { ask queue /queue --output json || [ $? -eq 1 ]; } | grep '"alerts":\[[^]]*"paused"'; }
+
+delayed_item() {
+  ask queue /queue --show entry-100-0000000000 --output json | grep -oP '"(state|attempts|nextAttempt)":[^,}]*'
+}
+
+has_delay() { ask get /queue/attempts/entry-100-0000000000 | grep '"delay":'; }
+
+# The work on the first item asks for a delay. The second item is added during a pause.
+write_delay_and_pause() {
+  start delay
+  ask queue /queue --add delayed
+  "$application" delay-items 2>> log &
+  await has_delay
+  ask queue /queue --pause
+  ask queue /queue --add waiting
+  is_paused
+  delayed_item > delay.txt
+  crash
+}
+
+# The delayed item is the older one, so a consumer that ignored the delay would print it first.
+check_delay_and_pause() {
+  start delay
+  delayed_item | diff delay.txt -
+  is_paused
+  ask queue /queue --resume
+  if is_paused; then echo "the pause has not ended" >> log; return 1; fi
+  "$application" delay-items > delivered.txt 2>> log &
+  await grep waiting delivered.txt
+  diff <(echo waiting) delivered.txt
+  crash
+}
+
+# The folder "installed" stands for a server that has missed all changes. The change of the CA is unfinished.
+write_changed_init() {
+  "$quoll" init changed --servers localhost --clients app,gone --days 3650
+  mkdir installed && cp changed/servers/localhost/{zoo.cfg,ca.pem,server.pem} installed
+  "$quoll" init changed --set maxClientCnxns=77
+  "$quoll" init changed --remove gone
+  "$quoll" init changed --change-ca begin
+  ls changed/old-ca.pem changed/removed/gone changed/servers/localhost/earlier
+}
+
+# The whole of install.sh needs the service, so this runs only its test of whether --update may replace a file.
+is_replaceable() ( # file in the folder "installed"
+  cd changed/servers/localhost
+  etc=$work/installed sh -ec "$(sed -n '/^is_known()/,/^}/p' install.sh); is_known $1"
+)
+
+# After these runs, only the released earlier/ has the installed files.
+check_changed_init() {
+  if "$quoll" init changed --change-ca finish; then echo "a CA in use was removed" >> log; return 1; fi
+  "$quoll" init changed --renew --days 30
+  "$quoll" init changed --change-ca finish
+  grep --line-regexp maxClientCnxns=77 changed/servers/localhost/zoo.cfg
+  grep CN=gone changed/servers/localhost/revoked-certificates
+  if [ -e changed/clients/gone ]; then echo "a removed client has a new key" >> log; return 1; fi
+  for copy in zoo.cfg ca.pem server.pem; do is_replaceable "$copy"; done
+  echo '# An edit' >> installed/zoo.cfg
+  if is_replaceable zoo.cfg; then echo "an edit would be overwritten" >> log; return 1; fi
+}
+
 kinds() { "$quoll" export "$1" --data zoo.cfg | grep -oP '"(path|kind|ttl)":[^,}]*'; }
 
 # Only an export from files has the kinds of znodes.
@@ -473,6 +537,8 @@ write() {
   write_work
   write_kinds
   write_settings
+  write_delay_and_pause
+  write_changed_init
   tar --create --gzip --numeric-owner --file="$archive" --exclude=./log --exclude='./zoo.cfg*' .
 }
 
@@ -509,6 +575,8 @@ check() {
   [ ! -d work ] || check_work
   [ ! -f kinds.jsonl ] || check_kinds
   [ ! -d settings1 ] || check_settings
+  [ ! -d delay ] || check_delay_and_pause
+  [ ! -d changed ] || check_changed_init
 }
 
 case $1 in
