@@ -109,7 +109,7 @@ public sealed class ReleasedCopyTests
     }
 
     [Fact]
-    public async Task Both_versions_lead_in_turn_on_the_ensemble_of_init_and_the_list_marks_each_gap()
+    public async Task Both_versions_lead_in_turn_on_the_ensemble_of_init_and_keep_one_list_of_runs()
     {
         await using var ensemble = new InitEnsemble();
         await ensemble.StartAsync("app");
@@ -137,7 +137,7 @@ public sealed class ReleasedCopyTests
         var runs = job.CheckRuns();
         Assert.Contains(runs, run => (string?)run["detail"] == "exit code 3");
         Assert.InRange(runs.Count(run => (string?)run["outcome"] == "interrupted"), 2, 5);
-        Assert.True(job.HasSeenGapAmongLatest);
+        Assert.False(job.HasSeenGapAmongLatest);
     }
 
     private static CommandRun RunOld(CronScene scene, params string[] flags) =>
