@@ -13,7 +13,11 @@ public abstract class InitScratch : IDisposable
 {
     private protected static readonly string[] First = ["--servers", "zk1,zk2,zk3", "--clients", "app"];
 
-    private protected string Home { get; } = Directory.CreateTempSubdirectory("quoll-init-").FullName;
+    // The command syncs each file and its folder. On a disk, that takes most of a test's time.
+    private static readonly string Parent = Directory.Exists("/dev/shm") ? "/dev/shm" : Path.GetTempPath();
+
+    private protected string Home { get; } =
+        Directory.CreateDirectory(Path.Combine(Parent, $"quoll-init-{Path.GetRandomFileName()}")).FullName;
 
     private protected DateTimeOffset Now { get; set; } = DateTimeOffset.UtcNow;
 
