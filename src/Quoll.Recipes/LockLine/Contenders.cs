@@ -15,15 +15,15 @@ internal static class Contenders
         string[] seen = [.. QueueOrder.SeenBy(recipe, children)];
         var names = await new ContenderFilter(client, path).ApplyAsync(seen, cancellation).ConfigureAwait(false);
         var contenders = new List<LockContender>();
-        var line = QueueOrder.Sorted(names);
+        var (line, order) = (QueueOrder.Sorted(names), new QueueOrder(names));
         foreach (var entry in line)
         {
             var node = $"{path}/{entry.Name}";
             var read = await client.RetryInSession(cancellation).TryGetAsync(node).ConfigureAwait(false);
             if (read is not { } znode)
                 continue;
-            var rivals = line.Where(other => !IsDowngrade(entry, other)).Select(other => other.Name);
-            contenders.Add(Of(znode, node, QueueOrder.Of(rivals, entry.Name).IsTurn));
+            var isHolder = order.BlockersOf(entry, recipe).All(other => IsDowngrade(entry, other));
+            contenders.Add(Of(znode, node, isHolder));
         }
 
         return contenders;

@@ -22,6 +22,25 @@ internal static class Background
             _ = source.Task.Exception;
     }
 
+    /// <summary>
+    /// Waits for a task that nobody else awaits, until the token fires. A later failure of the task concerns nobody,
+    /// and must not reach the host as an unobserved task exception.
+    /// </summary>
+    public static async ValueTask<T> WaitOrAbandonAsync<T>(this Task<T> task, CancellationToken cancellation)
+    {
+        try
+        {
+            return await task.WaitAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            _ = task.ContinueWith(
+                static ended => ended.Exception, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
+                TaskScheduler.Default);
+            throw;
+        }
+    }
+
     /// <summary>Returns something that works in the background once it is ready; disposes of it if that fails or is cancelled.</summary>
     public static async ValueTask<T> WhenReadyAsync<T>(T item, ValueTask ready)
         where T : IAsyncDisposable

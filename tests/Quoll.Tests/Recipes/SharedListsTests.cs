@@ -24,10 +24,10 @@ public sealed class SharedListsTests
         var others = Enumerable.Range(0, 50).Select(_ => SharedLists.ListAsync(client, session, "/queue")).ToArray();
         clock.Advance(4 * OneWay);
 
-        Assert.Empty(await first.WaitAsync(Timeout, Token));
+        Assert.Empty((await first.WaitAsync(Timeout, Token)).Names);
         await create;
         var lists = await Task.WhenAll(others).WaitAsync(Timeout, Token);
-        Assert.Equal(["a"], lists[0]);
+        Assert.Equal(["a"], lists[0].Names);
         Assert.All(lists, list => Assert.Same(lists[0], list));
         zk.Faults.DelayClients(TimeSpan.Zero);
         clock.Advance(2 * OneWay);
