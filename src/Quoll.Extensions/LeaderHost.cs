@@ -7,34 +7,38 @@ using Quoll.Recipes;
 
 namespace Quoll.Extensions;
 
-/// <summary>Stands for election while the program runs, and runs a service while this host leads.</summary>
+/// <summary>Stands for election while the host serves, and runs a service while this host leads.</summary>
 internal sealed class LeaderHost<T>(
     ZooKeeperClient client, LeaderElection election, IServiceScopeFactory scopes, IConfiguration? configuration,
-    TimeProvider time, ILogger<LeaderHost<T>> logger)
+    IHostApplicationLifetime? application, TimeProvider time, ILogger<LeaderHost<T>> logger)
     : BackgroundService
     where T : class, ILeaderService
 {
     /// <summary>The pause after each term and each error, so that a service which fails at once does not restart without a pause.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) => HostServing.RunAsync(
+        application, time, announce: null, () => logger.LeaderAwaitsStart(typeof(T).Name, election.Path), StandAsync,
+        stoppingToken);
+
+    private async Task StandAsync(CancellationToken stop)
     {
-        while (!stoppingToken.IsCancellationRequested)
+        while (!stop.IsCancellationRequested)
         {
             try
             {
-                await election.RunAsync((leadership, lost) => LeadAsync(leadership, lost, stoppingToken), stoppingToken)
+                await election.RunAsync((leadership, lost) => LeadAsync(leadership, lost, stop), stop)
                     .ConfigureAwait(false);
-                await Task.Delay(Pause, time, stoppingToken).ConfigureAwait(false);
+                await Task.Delay(Pause, time, stop).ConfigureAwait(false);
             }
-            catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+            catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
                 return;
             }
             catch (ZooKeeperException e)
             {
                 logger.CannotStand(election.Path, e.Message);
-                await Task.Delay(Pause, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(Pause, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
