@@ -14,8 +14,8 @@ namespace Quoll.Admin.Api;
 /// <summary>Reports jobs, queues and partition groups. The code of their commands decides the alerts.</summary>
 internal sealed class WorkReader(ZnodeReader znodes, TreeQuestions tree)
 {
-    /// <summary>A sound group names a partition at most three times: as owned, as failing and as stuck.</summary>
-    private const int MaxNamedPartitions = 5 * PartitionGroup.MaxPartitions;
+    /// <summary><see cref="TreeReads"/> reserves the memory of each list, or refuses it.</summary>
+    private const int AllNames = int.MaxValue;
 
     public async Task<WorkListAnswer> FindAsync(ApiRequest asked, int limit)
     {
@@ -58,7 +58,8 @@ internal sealed class WorkReader(ZnodeReader znodes, TreeQuestions tree)
         work = work with { DeadLettersOf = await QueueRepairs.OwnerAsync(work.Path, znodes.ExistsAsync) };
         if (work.Queue is not { Dead: > 0 })
             return work;
-        var dead = await ReadAsync(asked, reads => QueueStatus.ReadAsync(reads, new QueuePaths(work.Path).Dead));
+        var letters = new QueuePaths(work.Path).Dead;
+        var dead = await ReadAsync(asked, reads => QueueStatus.ReadAsync(reads, letters, AllNames));
         return work with { DeadLetters = [.. dead.Letters.Select(Describe)] };
     }
 
@@ -85,18 +86,6 @@ internal sealed class WorkReader(ZnodeReader znodes, TreeQuestions tree)
 
         var runs = JobRunList.Of(record).ConvertAll(Describe);
         return answer with { Job = Describe(record, state.Copies, runs), Runs = runs };
-    }
-
-    // Seven bytes can name 100,000 partitions. So each znode is expanded alone, before all of them are.
-    private static void RefuseTooManyPartitions(
-        List<(string Path, Znode Znode)> members, List<(string Path, Znode Znode)> reports)
-    {
-        var owned = members.SelectMany(member => PartitionGroup.OwnersOf([member], PartitionGroup.MaxPartitions))
-            .SelectMany(owner => owner.Partitions);
-        var troubled = reports.Select(report => PartitionReport.Parse(report.Znode.Data))
-            .SelectMany(report => report.Failing.Concat(report.Stuck));
-        if (owned.Concat(troubled).Where((_, index) => index == MaxNamedPartitions).Any())
-            throw TreeReads.TooMuch($"the members and their reports name more than {MaxNamedPartitions} partitions");
     }
 
     private static JobAnswer Describe(JobRecord record, int? instances, List<JobRunAnswer> runs)
@@ -144,8 +133,8 @@ internal sealed class WorkReader(ZnodeReader znodes, TreeQuestions tree)
         ReadAsync(asked, async reads => work.Kind switch
         {
             WorkSigns.Job => Describe(work, await JobState.ReadAsync(reads, work.Path)),
-            WorkSigns.Queue => Describe(work, await QueueStatus.ReadAsync(reads, work.Path)),
-            _ => Describe(work, await PartitionStatus.ReadAsync(reads, work.Path, RefuseTooManyPartitions)),
+            WorkSigns.Queue => Describe(work, await QueueStatus.ReadAsync(reads, work.Path, AllNames)),
+            _ => Describe(work, await PartitionStatus.ReadAsync(reads, work.Path)),
         });
 
     private async Task<T> ReadAsync<T>(ApiRequest asked, Func<TreeReads, Task<T>> read)
@@ -158,6 +147,10 @@ internal sealed class WorkReader(ZnodeReader znodes, TreeQuestions tree)
         catch (NoAuthException e)
         {
             throw ApiException.NoAuth(e.Message);
+        }
+        catch (InvalidDataException e)
+        {
+            throw TreeReads.TooMuch(e.Message.TrimEnd('.'));
         }
     }
 

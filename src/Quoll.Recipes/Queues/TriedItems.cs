@@ -11,16 +11,18 @@ internal sealed record TriedItems(int Count, QueueItemStatus[] Items, DateTimeOf
 {
     private static readonly TriedItems Gone = new(0, [], null);
 
-    public static async Task<TriedItems> ReadAsync(IZnodeReads reads, QueuePaths paths, FirstItems found)
+    /// <summary>A partial census has not seen the items themselves, and a record can outlive its item.</summary>
+    public static async Task<TriedItems> ReadAsync(
+        IZnodeReads reads, QueuePaths paths, FirstItems found, bool isPartial)
     {
-        var all = await Task.WhenAll(found.Names.Select(item => ReadAsync(reads, paths, item.Name)))
+        var all = await Task.WhenAll(found.Names.Select(item => ReadAsync(reads, paths, item.Name, isPartial)))
             .ConfigureAwait(false);
         var gone = all.Count(one => one.Count == 0);
         return new(found.Count - gone, [.. all.SelectMany(one => one.Items)], all.Min(one => one.Due));
     }
 
     // The claim is read after the record, or an attempt that has just begun would seem interrupted.
-    private static async Task<TriedItems> ReadAsync(IZnodeReads reads, QueuePaths paths, string name)
+    private static async Task<TriedItems> ReadAsync(IZnodeReads reads, QueuePaths paths, string name, bool isPartial)
     {
         var stored = reads.GetAsync(paths.Record(name));
         var (reading, claim) = (AttemptRecord.ReadAsync(stored), reads.GetAsync(paths.Claim(name)).UnlessHiddenAsync());
@@ -31,7 +33,7 @@ internal sealed record TriedItems(int Count, QueueItemStatus[] Items, DateTimeOf
 
         // An item that was completed between the reads would seem to have failed.
         var hasOutcome = record is { Version: not null, Open: false };
-        if (!hasOutcome && await IsGoneAsync(reads, paths.Item(name)).ConfigureAwait(false))
+        if ((isPartial || !hasOutcome) && await IsGoneAsync(reads, paths.Item(name)).ConfigureAwait(false))
             return Gone;
         if (record.Version is null)
             return new(1, [], null);

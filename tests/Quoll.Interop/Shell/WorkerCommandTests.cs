@@ -328,6 +328,30 @@ public sealed class WorkerCommandTests
             Patience, "the group has settled", async () => holds(await PartitionStatus.ReadAsync(client, "/g", Token)));
     }
 
+    [Fact]
+    public async Task On_a_small_heap_a_long_queue_has_a_partial_status_and_a_list_is_refused()
+    {
+        const string Small = "export DOTNET_GCHeapHardLimit=1400000; quoll";
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        await using var client = await ConnectAsync(server);
+        Run(server, "quoll queue /q --add first").Success();
+        var batch = new Transaction();
+        while (batch.Count < 3000)
+            batch.Create("/q/entries/entry-100-", default, CreateMode.PersistentSequential);
+        for (var round = 0; round < 30; round++)
+            await client.CommitAsync(batch, Token);
+
+        var (partial, list) = (Run(server, $"{Small} queue /q"), Run(server, $"{Small} queue /q --list"));
+
+        Assert.Matches(@"^/q\|90001\|\?\|20[^|]+Z\|0\|0\|0$", Rows(partial.Success())[1]);
+        Assert.Contains("too little memory", partial.Errors);
+        Assert.Contains("\"delayed\":null", Run(server, $"{Small} queue /q -o json").Output);
+        Assert.Contains("\"delayed\":0", Run(server, "quoll queue /q -o json").Output);
+        Assert.Equal(1, list.ExitCode);
+        Assert.Contains("This needs 90001 names", list.Errors);
+        Assert.Contains("a plain queue", Run(server, $"{Small} queue /q/entries --add x").Errors);
+    }
+
     /// <summary>Adds an item, and runs a consumer until the item has failed, with its data as the error.</summary>
     private static async Task FailAsync(ZooKeeperClient client, string data, int? maxAttempts)
     {

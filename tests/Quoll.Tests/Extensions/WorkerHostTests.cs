@@ -12,10 +12,11 @@ using Quoll.Tests.Recipes;
 
 namespace Quoll.Tests.Extensions;
 
-/// <summary>The workers of queues and partition groups in a host, and their health checks.</summary>
+/// <summary>The workers and leader services of a host, and their health checks.</summary>
 public sealed class WorkerHostTests : PartitionScene
 {
     private const string Outbox = "/outbox";
+    private const string Election = "/election";
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
     private readonly Story _story = new();
 
@@ -126,6 +127,68 @@ public sealed class WorkerHostTests : PartitionScene
         bool HasBegun() => !_story.Items.IsEmpty || !_story.Leases.IsEmpty;
 
         bool HasReminded(string path) => LoggedWith($"The worker at {path} still waits").Length > 0;
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_leader_service_stands_only_if_the_application_has_started(bool startSucceeds)
+    {
+        var migration = new Migration();
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton(Client).AddSingleton(Client.Options.LoggerFactory!).AddSingleton(_story)
+            .AddSingleton<TimeProvider>(Clock).AddLeaderService<Worker>(Election).AddHostedService(_ => migration);
+        using var host = builder.Build();
+        var starting = host.StartAsync();
+
+        await UntilAsync(() => HasLed() || LoggedWith("has not joined the election").Length > 0, step: 10);
+        Assert.Null(await Admin.ExistsAsync(Election));
+        migration.End(startSucceeds);
+
+        await UntilAsync(() => HasLed() || !startSucceeds, step: 0.1);
+        Assert.Equal(startSucceeds, await Record.ExceptionAsync(() => starting) is null);
+        await StopAsync(host);
+        Assert.Equal(startSucceeds, HasLed());
+
+        bool HasLed() => !_story.Terms.IsEmpty;
+    }
+
+    [Fact]
+    public async Task A_leader_and_a_standby_leave_the_election_when_their_applications_begin_to_stop()
+    {
+        _story.Work = token => TakeAsync(Forever, token);
+        var election = new LeaderElection(Admin, Election);
+        using var leader = await StartAsync(all => all.AddLeaderService<Worker>(Election));
+        await UntilAsync(() => !_story.Terms.IsEmpty);
+        using var standby = await StartAsync(all => all.AddLeaderService<Worker>(Election));
+        await using var candidates = new TreeCache(Admin, Election);
+        await candidates.ObserveSnapshotsAsync().FirstAsync(tree => tree.Count == 3).AsTask().WaitAsync(Patience);
+
+        foreach (var host in (IHost[])[standby, leader])
+        {
+            host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+            var service = host.Services.GetServices<IHostedService>().OfType<LeaderHost<Worker>>().Single();
+            await UntilAsync(() => service.ExecuteTask!.IsCompleted);
+        }
+
+        await election.ObserveLeaderAsync().FirstAsync(first => first is null).AsTask().WaitAsync(Patience);
+        Assert.Single(_story.Terms);
+        await StopAsync(standby);
+        await StopAsync(leader);
+    }
+
+    [Fact]
+    public async Task The_check_of_a_group_does_not_expand_more_partitions_than_a_group_can_have()
+    {
+        for (var member = 0; member < 6; member++)
+            await Admin.PutAsync($"{Path}/members/{member}-a", "0-99999");
+        using var host = await StartAsync(all => all.AddHealthChecks().AddPartitionGroup(Path));
+
+        var check = (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries[Path];
+
+        Assert.Equal(HealthStatus.Degraded, check.Status);
+        Assert.Matches("is unknown.*more than 500000 partitions", check.Description);
+        await StopAsync(host);
     }
 
     [Fact]
@@ -265,10 +328,12 @@ public sealed class WorkerHostTests : PartitionScene
 
         public ConcurrentQueue<PartitionLease> Leases { get; } = [];
 
+        public ConcurrentQueue<LockHandle> Terms { get; } = [];
+
         public ConcurrentQueue<Worker> Disposed { get; } = [];
     }
 
-    private sealed class Worker(Story story) : IQueueWorker, IPartitionWorker, IDisposable
+    private sealed class Worker(Story story) : IQueueWorker, IPartitionWorker, ILeaderService, IDisposable
     {
         public Task ExecuteAsync(WorkItem item, CancellationToken cancellationToken)
         {
@@ -279,6 +344,12 @@ public sealed class WorkerHostTests : PartitionScene
         public Task ExecuteAsync(PartitionLease lease, CancellationToken cancellationToken)
         {
             story.Leases.Enqueue(lease);
+            return story.Work(cancellationToken);
+        }
+
+        public Task ExecuteAsync(LockHandle leadership, CancellationToken cancellationToken)
+        {
+            story.Terms.Enqueue(leadership);
             return story.Work(cancellationToken);
         }
 

@@ -1,5 +1,4 @@
 using Quoll.Client;
-using Quoll.Extensions;
 using Quoll.Protocol.Records;
 using Quoll.Recipes;
 using Quoll.Recipes.Queues;
@@ -7,7 +6,7 @@ using Quoll.Recipes.Requests;
 
 namespace Quoll.Tests.Recipes;
 
-/// <summary>The status of a queue that is long, paused, idle, old or changing.</summary>
+/// <summary>The status of a queue that is paused, idle, old or changing.</summary>
 public sealed class QueueStatusTests : QueueScene
 {
     [Fact]
@@ -95,7 +94,7 @@ public sealed class QueueStatusTests : QueueScene
         await using var item = await new WorkQueue(Client, Mail).TakeAsync();
         var reads = new Interrupted(new(Admin, Stop), $"{Mail}/{before}/{NameOf(0)}", item);
 
-        var status = await QueueStatus.ReadAsync(reads, Mail);
+        var status = await QueueStatus.ReadAsync(reads, Mail, ListLimit.Short);
 
         Assert.Equal((0, 0, 0, 0), (status.Count, status.InWork, status.Failing, status.Items.Count));
     }
@@ -107,58 +106,6 @@ public sealed class QueueStatusTests : QueueScene
         await StoreRecordAsync(0, """{"attempts":5}""");
 
         Assert.Matches("none has failed.*StopTimeout", Assert.Single((await ReadAsync()).PublicReasons).Text);
-    }
-
-    [Fact]
-    public async Task A_health_check_reuses_the_status_of_a_long_queue_but_not_of_a_short_one()
-    {
-        var probe = new QueueProbe(Admin, Mail);
-        await PutAsync("a");
-        Assert.Equal(1, (await probe.ReadAsync(Stop)).Count);
-        await AddManyAsync();
-
-        var first = await probe.ReadAsync(Stop);
-        Pass(4);
-        Assert.Same(first, await probe.ReadAsync(Stop));
-        Pass(2);
-        Assert.NotSame(first, await probe.ReadAsync(Stop));
-        await Admin.DeleteAsync($"{Mail}/entries/{NameOf(0)}");
-        Assert.Equal((20_001, 20_000), (first.Count, (await probe.ReadAsync(Stop)).Count));
-    }
-
-    [Fact]
-    public async Task The_read_of_a_long_queue_outlasts_a_probe_and_the_earlier_status_serves_meanwhile()
-    {
-        var probe = new QueueProbe(Admin, Mail);
-        await PutAsync("a");
-        await AddManyAsync();
-        Zk.Faults.DelayClients(TimeSpan.FromSeconds(0.25));
-
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(ProbeAsync);
-        Pass(1);
-        var first = await ProbeAsync();
-        Pass(5);
-        Assert.Same(first, await ProbeAsync());
-        Pass(1);
-        Assert.NotSame(first, await ProbeAsync());
-        Zk.Faults.DelayClients(TimeSpan.Zero);
-
-        async Task<QueueStatus> ProbeAsync()
-        {
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(0.8), Clock);
-            var reading = probe.ReadAsync(patience.Token);
-            Pass(0.9);
-            return await reading;
-        }
-    }
-
-    private async Task AddManyAsync()
-    {
-        foreach (var numbers in Enumerable.Range(1, 20_000).Chunk(2000))
-        {
-            await Admin.CommitAsync(numbers.Aggregate(
-                new Transaction(), (all, number) => all.Create($"{Mail}/entries/{NameOf(number)}")));
-        }
     }
 
     private ValueTask<QueueStatus> ReadAsync() => QueueStatus.ReadAsync(Admin, Mail);

@@ -155,7 +155,7 @@ internal sealed class ShellContext(ShellSettings settings, ShellConsole console)
         var message = e switch
         {
             OperationCanceledException => null,
-            OutOfMemoryException => "The command has run out of memory.",
+            OutOfMemoryException and not InsufficientMemoryException => "The command has run out of memory.",
             ZooKeeperException refusal when IsZkCli => Errors.AsZkCli(refusal),
             ZooKeeperException refusal => Errors.Explain(refusal, _client),
 

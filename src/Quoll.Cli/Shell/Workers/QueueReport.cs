@@ -8,6 +8,10 @@ namespace Quoll.Cli.Shell;
 /// <summary>Prints the status of a work queue, or one of its items.</summary>
 internal static class QueueReport
 {
+    private const string PartialNote =
+        "This process has too little memory for the names of all items. So the delayed items are not counted, and the "
+        + "oldest is that of a sample.";
+
     private static readonly string[] QueueHeads =
         ["queue", " length", " delayed", "oldest", " in work", " failing", " dead"];
 
@@ -30,6 +34,8 @@ internal static class QueueReport
         var unlisted = status.Count + status.Dead - status.Items.Count - status.Untried.Count - dead.Count;
         if (unlisted > 0)
             invocation.Console.Note($"Not listed: {unlisted} more. --list and --list-dead print all.");
+        if (status.IsPartial)
+            invocation.Console.Note(PartialNote);
         if (await QueueCommand.OwnerAsync(client, path, stop) is { } owner)
             invocation.Console.Note($"These are the dead letters of {owner}.");
         else if (status.IsIdle)
@@ -89,8 +95,8 @@ internal static class QueueReport
     {
         string[] figures =
         [
-            path, $"{status.Count}", $"{status.Delayed}", Cell(status.Oldest), $"{status.InWork}", $"{status.Failing}",
-            $"{status.Dead}",
+            path, $"{status.Count}", status.IsPartial ? "?" : $"{status.Delayed}", Cell(status.Oldest),
+            $"{status.InWork}", $"{status.Failing}", $"{status.Dead}",
         ];
         var rows = Tried(status, dead).Concat(Untried(status)).Select(each => ToRow(each.Item, each.State));
         return Paragraphs(Table(QueueHeads, [figures]), Table(ItemHeads, [.. rows]));
@@ -106,7 +112,7 @@ internal static class QueueReport
     {
         ["path"] = path,
         ["count"] = status.Count,
-        ["delayed"] = status.Delayed,
+        ["delayed"] = status.IsPartial ? null : status.Delayed,
         ["oldest"] = status.Oldest?.UtcDateTime,
         ["inWork"] = status.InWork,
         ["failing"] = status.Failing,
