@@ -3,7 +3,8 @@ namespace Quoll.Client.Requests;
 /// <summary>Deletes a subtree: in one transaction if the server can, and otherwise level by level.</summary>
 internal static class RecursiveDelete
 {
-    private const int MaxAtOnce = 100;
+    /// <summary>So many deletes may follow one that is refused.</summary>
+    private const int MaxDeletes = 100;
 
     /// <summary>True for the parents of all quotas. A server refuses only these, after the quotas are gone.</summary>
     public static bool HoldsQuotas(ZooKeeperClient client, string path) =>
@@ -13,23 +14,21 @@ internal static class RecursiveDelete
     {
         if (await KeeperRequests.TryRemoveAsync(client, root, stop).ConfigureAwait(false))
             return;
-        var atOnce = Math.Clamp(client.Options.MaxPendingRequests / 2, 1, MaxAtOnce);
+        var requester = new NoRetry(client, stop);
         List<string> found = [root];
         for (var listed = 0; listed < found.Count;)
         {
-            var next = found.GetRange(listed, Math.Min(atOnce, found.Count - listed));
-            var lists = await Task.WhenAll(next.Select(path => ListAsync(client, path, stop))).ConfigureAwait(false);
-            found.AddRange(lists.SelectMany(children => children));
-            listed += next.Count;
+            var level = found[listed..];
+            listed = found.Count;
+            var lists = requester.ReadZnodesAsync(level, path => path, path => ListAsync(client, path, stop));
+            await foreach (var (_, children) in lists.ConfigureAwait(false))
+                found.AddRange(children);
         }
 
         // The server executes requests in the order of the calls, so children go before their parents.
         found.Reverse();
-        foreach (var paths in found.Chunk(atOnce))
-        {
-            var deletes = paths.Select(path => client.TryDeleteAsync(path, cancellationToken: stop).AsTask());
-            await Task.WhenAll(deletes).ConfigureAwait(false);
-        }
+        await requester.RequestShortAsync(found, path => client.TryDeleteAsync(path, -1, stop).AsTask(), MaxDeletes)
+            .CountAsync(CancellationToken.None).ConfigureAwait(false);
     }
 
     private static async Task<string[]> ListAsync(ZooKeeperClient client, string path, CancellationToken stop) =>

@@ -6,7 +6,7 @@ namespace Quoll.Recipes;
 /// <summary>A barrier. While its znode exists, callers wait; when the znode is deleted, all of them continue.</summary>
 /// <remarks>
 /// The barrier outlives the client that set it. Curator's <c>DistributedBarrier</c> and kazoo's <c>Barrier</c> can use the same path. If
-/// the connection is lost, setting and removing are repeated until they are answered. If another client does the opposite while an answer
+/// the connection is lost, setting and removing are repeated. If another client does the opposite while an answer
 /// is lost, either of the two may take effect last.
 /// </remarks>
 public sealed class DistributedBarrier
@@ -24,17 +24,36 @@ public sealed class DistributedBarrier
     }
 
     /// <summary>True if the barrier is set, as the connected server knows it.</summary>
+    /// <exception cref="RequestTimeoutException">The client has had no session for its request timeout.</exception>
     public async ValueTask<bool> IsSetAsync(CancellationToken cancellationToken = default) =>
         await _client.RetryUntilTimeout(cancellationToken).ExistsAsync(_path).ConfigureAwait(false) is not null;
 
     /// <summary>Sets the barrier, if it is not set.</summary>
-    public ValueTask SetAsync(CancellationToken cancellationToken = default) =>
-        _client.RetryForever(cancellationToken).CreateWithParentsAsync(_path, default);
+    /// <exception cref="RequestTimeoutException">
+    /// The client has had no session for its request timeout. The barrier may have been set, or not.
+    /// </exception>
+    public async ValueTask SetAsync(CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            await _client.RetryUntilTimeout(cancellationToken).CreateWithParentsAsync(_path, default)
+                .ConfigureAwait(false);
+        }
+        catch (RequestTimeoutException e)
+        {
+            // The last attempt was not sent, but an earlier one may have lost only its reply.
+            throw new RequestTimeoutException(RequestOutcome.Unknown, _path, e.Message);
+        }
+    }
 
     /// <summary>Removes the barrier, if it is set, so that all waiting callers continue.</summary>
     /// <exception cref="SessionExpiredException">The session ended before the answer arrived.</exception>
-    public async ValueTask RemoveAsync(CancellationToken cancellationToken = default) =>
-        await _client.RetryInSession(cancellationToken).TryDeleteAsync(_path).ConfigureAwait(false);
+    /// <exception cref="RequestTimeoutException">The client has had no session for its request timeout.</exception>
+    public async ValueTask RemoveAsync(CancellationToken cancellationToken = default)
+    {
+        var session = await _client.RetryUntilTimeout(cancellationToken).GetSessionAsync().ConfigureAwait(false);
+        await _client.InSession(session).RetryInSession(cancellationToken).TryDeleteAsync(_path).ConfigureAwait(false);
+    }
 
     /// <summary>Waits until the barrier is not set, over lost connections and ended sessions.</summary>
     /// <remarks>If the barrier is removed and set again quickly, this call may miss that, and wait for the next removal.</remarks>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Quoll.Client;
+using Quoll.Client.Requests;
 using Quoll.Recipes.Barriers;
 using Quoll.Recipes.Requests;
 
@@ -50,22 +51,35 @@ public sealed class GatheringQueue
     }
 
     /// <summary>Returns the number of members in the queue.</summary>
+    /// <exception cref="RequestTimeoutException">The client has had no session for its request timeout.</exception>
     public ValueTask<int> CountAsync(CancellationToken cancellationToken = default) => _gathering.CountAsync(cancellationToken);
 
     private async ValueTask AgreeOnSizeAsync(CancellationToken cancellation)
     {
-        var path = $"{_plan.Path}/{GatheringPlan.SizeName}";
-        var (own, retry) = (_plan.Size.ToString(CultureInfo.InvariantCulture), _client.RetryForever(cancellation));
-        await _client.GetSessionAsync(cancellation).ConfigureAwait(false);
-        Znode? agreed;
-        while ((agreed = await retry.TryGetAsync(path).ConfigureAwait(false)) is null)
-            await retry.CreateWithParentsAsync(path, Encoding.UTF8.GetBytes(own)).ConfigureAwait(false);
-        var others = Encoding.UTF8.GetString(agreed.Value.Data);
+        var own = _plan.Size.ToString(CultureInfo.InvariantCulture);
+        var others = await ReadSizeAsync(_client.RetryUntilTimeout(cancellation), own).ConfigureAwait(false);
         if (others != own)
         {
             throw new InvalidOperationException(
                 $"The queue at {_plan.Path} is configured for {others} members, not {_plan.Size}. Specify {others} "
                 + "members, or use another path.");
+        }
+    }
+
+    private async ValueTask<string> ReadSizeAsync(Retry retry, string own)
+    {
+        var path = $"{_plan.Path}/{GatheringPlan.SizeName}";
+        try
+        {
+            Znode? agreed;
+            while ((agreed = await retry.TryGetAsync(path).ConfigureAwait(false)) is null)
+                await retry.CreateWithParentsAsync(path, Encoding.UTF8.GetBytes(own)).ConfigureAwait(false);
+            return Encoding.UTF8.GetString(agreed.Value.Data);
+        }
+        catch (RequestTimeoutException e)
+        {
+            // The rest of a join fails with this exception if it has no session.
+            throw new ConnectionLossException(e.Outcome, e.Path, e.Message);
         }
     }
 }
@@ -97,11 +111,15 @@ public sealed class GatheringTicket : IAsyncDisposable
     public CancellationToken Lost => _holding.Lost;
 
     /// <summary>Returns the data of the members, in the order in which they came; null for those that have left.</summary>
+    /// <exception cref="SessionExpiredException">The member's session has ended.</exception>
     public async ValueTask<IReadOnlyList<byte[]?>> GetMembersAsync(CancellationToken cancellationToken = default)
     {
-        var there = await Gathering.InOrderAsync(_member.Client, _plan.Path, _roster, cancellationToken).ConfigureAwait(false);
-        var data = there.ToDictionary(found => found.Name, found => found.Znode.Data);
-        return Array.ConvertAll(_roster, name => data.GetValueOrDefault(name));
+        var (retry, data) = (_member.Client.RetryInSession(cancellationToken), new List<byte[]?>());
+        var paths = _roster.Select(name => $"{_plan.Path}/{name}");
+        var reads = retry.ReadZnodesAsync(paths, path => path, path => retry.TryGetAsync(path).AsTask());
+        await foreach (var (_, read) in reads.ConfigureAwait(false))
+            data.Add(read?.Data);
+        return data;
     }
 
     /// <summary>

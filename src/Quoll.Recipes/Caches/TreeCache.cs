@@ -12,8 +12,9 @@ namespace Quoll.Recipes;
 /// <para>The cache starts reading when it is created, and continues over lost connections and ended sessions until the cache or its client
 /// is disposed of. The znode need not exist. A recursive watch reports which znodes changed, and the cache reads these again. If events may
 /// have been missed, the cache reads everything again and reports the differences. Until then, <see cref="IsFresh"/> is false.</para>
-/// <para>Each change costs one read; several changes of a znode in quick succession may share one. Reading everything costs one or two
-/// requests for each znode. The cache leaves out znodes that the client may not read, and their descendants.
+/// <para>Each change costs one read; several changes of a znode in quick succession may share one. Before it reads
+/// more than four znodes, the cache asks for their sizes, so that the replies do not delay the client's pings on a
+/// narrow link. The cache leaves out znodes that the client may not read, and their descendants.
 /// A changed ACL fires no watch, so the cache may not reflect it before the next reconnect.</para>
 /// </remarks>
 public sealed class TreeCache : IAsyncDisposable

@@ -100,13 +100,15 @@ public sealed class LeaderElection
     }
 
     /// <summary>Returns the candidates in the order in which they will lead. The first one leads.</summary>
+    /// <exception cref="RequestTimeoutException">The client has had no session for its request timeout.</exception>
     public ValueTask<IReadOnlyList<LockContender>> GetCandidatesAsync(CancellationToken cancellationToken = default) =>
-        Contenders.ListAsync(_client, Path, _plan.Kind, cancellationToken);
+        Contenders.ListAsync(_client.RetryUntilTimeout(cancellationToken), Path, _plan.Kind);
 
     /// <summary>Returns the leader; null if there is none.</summary>
+    /// <exception cref="RequestTimeoutException">The client has had no session for its request timeout.</exception>
     public async ValueTask<LockContender?> GetLeaderAsync(CancellationToken cancellationToken = default)
     {
-        var (leader, watch) = await LookAsync(cancellationToken).ConfigureAwait(false);
+        var (leader, watch) = await LookAsync(_client.RetryUntilTimeout(cancellationToken)).ConfigureAwait(false);
         watch.Dispose();
         return leader;
     }
@@ -119,7 +121,7 @@ public sealed class LeaderElection
         LockContender? last = null;
         for (var isFirst = true; ; isFirst = false)
         {
-            var (leader, watch) = await LookAsync(cancellationToken).ConfigureAwait(false);
+            var (leader, watch) = await LookAsync(_client.RetryForever(cancellationToken)).ConfigureAwait(false);
             using (watch)
             {
                 if (isFirst || leader?.Path != last?.Path)
@@ -153,32 +155,30 @@ public sealed class LeaderElection
     }
 
     // Watches the leader's znode, so that new candidates cause no event. Watches the list of candidates only while there is no leader.
-    private ValueTask<(LockContender? Leader, Watch Watch)> LookAsync(CancellationToken cancellation) =>
-        _client.RetryForever(cancellation).RunAsync(LookInSessionAsync);
+    private ValueTask<(LockContender? Leader, Watch Watch)> LookAsync(Retry retry) =>
+        retry.InOneSessionAsync(LookInSessionAsync);
 
-    private async ValueTask<(LockContender? Leader, Watch Watch)> LookInSessionAsync(CancellationToken cancellation)
+    private async ValueTask<(LockContender? Leader, Watch Watch)> LookInSessionAsync(Retry inSession)
     {
         while (true)
         {
-            var queue = await _client.RetryInSession(cancellation)
+            var queue = await inSession
                 .ReadAndWatchAsync(Path, retry => retry.TryGetChildrenAndWatchAsync(Path)).ConfigureAwait(false);
-            if (await CandidatesAsync(queue, cancellation).ConfigureAwait(false) is not [var first, ..])
+            if (await CandidatesAsync(queue, inSession).ConfigureAwait(false) is not [var first, ..])
                 return (null, queue.Watch);
             queue.Watch.Dispose();
             var node = $"{Path}/{first.Name}";
-            if (await _client.RetryInSession(cancellation).TryGetAndWatchAsync(node)
-                .ConfigureAwait(false) is { } leader)
+            if (await inSession.TryGetAndWatchAsync(node).ConfigureAwait(false) is { } leader)
                 return (Contenders.Of(leader.Value, node, isHolder: true), leader.Watch);
         }
     }
 
-    private async ValueTask<List<QueueEntry>> CandidatesAsync(
-        Watched<ZnodeChildren?> queue, CancellationToken cancellation)
+    private async ValueTask<List<QueueEntry>> CandidatesAsync(Watched<ZnodeChildren?> queue, Retry inSession)
     {
         try
         {
-            var filter = new ContenderFilter(_client, Path);
-            var names = await filter.ApplyAsync(queue.Value?.Names ?? [], cancellation).ConfigureAwait(false);
+            var filter = new ContenderFilter(inSession.Client, Path);
+            var names = await filter.ApplyAsync(queue.Value?.Names ?? [], inSession.Cancellation).ConfigureAwait(false);
             return QueueOrder.Sorted(names);
         }
         catch

@@ -1,4 +1,5 @@
 using Quoll.Client;
+using Quoll.Client.Requests;
 using Quoll.Recipes.Requests;
 
 namespace Quoll.Recipes.LockLine;
@@ -17,7 +18,8 @@ internal sealed class ContenderFilter(ZooKeeperClient client, string path)
         if (unknown is [])
             return children;
         var others = new List<string>();
-        var reads = ParallelReads.InOrderAsync(unknown, name => IsEphemeralAsync(name, cancellation));
+        var retry = client.RetryInSession(cancellation);
+        var reads = retry.RequestShortAsync(unknown, name => IsEphemeralAsync(retry, name));
         await foreach (var (name, isEphemeral) in reads.ConfigureAwait(false))
         {
             if (!isEphemeral)
@@ -30,9 +32,9 @@ internal sealed class ContenderFilter(ZooKeeperClient client, string path)
     public static bool IsUnknown(string name) =>
         QueueEntry.TryParse(name, out var entry) && entry.Kind == QueueKind.Unknown;
 
-    private async Task<bool> IsEphemeralAsync(string name, CancellationToken cancellation)
+    private async Task<bool> IsEphemeralAsync(Retry retry, string name)
     {
-        var stat = await client.RetryInSession(cancellation).ExistsAsync($"{path}/{name}").ConfigureAwait(false);
+        var stat = await retry.ExistsAsync($"{path}/{name}").ConfigureAwait(false);
         return stat is { EphemeralOwner: not 0 };
     }
 }

@@ -54,6 +54,7 @@ public sealed class DistributedLock
         await Waiting.TryAsync(_client, _plan, wait, cancellationToken).ConfigureAwait(false) is { } place ? new LockHandle(place) : null;
 
     /// <summary>Returns the contender that holds the lock and those that wait for it, in their order.</summary>
+    /// <exception cref="RequestTimeoutException">The client has had no session for its request timeout.</exception>
     public ValueTask<IReadOnlyList<LockContender>> GetContendersAsync(CancellationToken cancellationToken = default) =>
-        Contenders.ListAsync(_client, _plan.Path, _plan.Kind, cancellationToken);
+        Contenders.ListAsync(_client.RetryUntilTimeout(cancellationToken), _plan.Path, _plan.Kind);
 }

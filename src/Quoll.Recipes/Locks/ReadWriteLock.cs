@@ -57,6 +57,7 @@ public sealed class ReadWriteLock
         await Waiting.TryAsync(_client, _write, wait, cancellationToken).ConfigureAwait(false) is { } place ? new LockHandle(place) : null;
 
     /// <summary>Returns the contenders that hold the lock and those that wait for it, readers and writers, in their order.</summary>
+    /// <exception cref="RequestTimeoutException">The client has had no session for its request timeout.</exception>
     public ValueTask<IReadOnlyList<LockContender>> GetContendersAsync(CancellationToken cancellationToken = default) =>
-        Contenders.ListAsync(_client, Path, QueueKind.Exclusive, cancellationToken);
+        Contenders.ListAsync(_client.RetryUntilTimeout(cancellationToken), Path, QueueKind.Exclusive);
 }

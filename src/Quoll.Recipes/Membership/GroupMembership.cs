@@ -54,10 +54,11 @@ public sealed class GroupMembership
         return await Background.WhenReadyAsync(membership, membership.WhenRegisteredAsync(cancellationToken)).ConfigureAwait(false);
     }
 
-    /// <summary>Returns the members, ordered by id. This costs one request for the list, and one for each member.</summary>
+    /// <summary>Returns the members, ordered by id. This costs a list, and one or two requests for each.</summary>
+    /// <exception cref="RequestTimeoutException">The client has had no session for its request timeout.</exception>
     public async ValueTask<IReadOnlyList<GroupMember>> GetMembersAsync(CancellationToken cancellationToken = default)
     {
-        var read = await ParallelReads.ChildrenAsync(_client, Path, cancellationToken).ConfigureAwait(false);
+        var read = await _client.RetryUntilTimeout(cancellationToken).ReadChildrenAsync(Path).ConfigureAwait(false);
         return Sorted(read.Select(child => MemberNames.Read(child.Path, child.Znode.Data, child.Znode.Stat)));
     }
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Quoll.Client;
+using Quoll.Client.Requests;
 using Quoll.Protocol.Records;
 using Quoll.Recipes.Requests;
 
@@ -82,13 +83,15 @@ internal sealed class Assigner(ZooKeeperClient client, PartitionPaths paths)
         if (await IsSettledAsync(stored, cancellation).ConfigureAwait(false))
             return true;
         var isSettled = true;
-        await foreach (var (member, read) in ParallelReads.InOrderAsync(staying, ReadAsync).ConfigureAwait(false))
+
+        // The members list each partition about once, so their znodes are small together.
+        var retry = client.RetryInSession(cancellation);
+        await foreach (var (member, read) in retry.RequestShortAsync(staying, ReadAsync).ConfigureAwait(false))
             isSettled &= read is not { } znode || MayKeep(member, paths.ClaimsIn(znode));
         return isSettled;
 
         bool MayKeep(string member, IEnumerable<int> partitions) => !partitions.Except(next.Of(member)).Any();
 
-        Task<Znode?> ReadAsync(string member) =>
-            client.RetryInSession(cancellation).TryGetAsync(paths.Member(member)).AsTask();
+        Task<Znode?> ReadAsync(string member) => retry.TryGetAsync(paths.Member(member)).AsTask();
     }
 }

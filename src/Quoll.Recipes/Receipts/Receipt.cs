@@ -22,11 +22,11 @@ internal readonly record struct Receipt(ZooKeeperClient Client, ZooKeeperSession
     /// Creates a receipt. If the answer is lost, creates it again: no other client uses this name, so an existing znode is ours.
     /// </summary>
     public static async ValueTask<Receipt> CreateAsync(
-        ZooKeeperClient client, ZooKeeperSession session, string path, Func<CancellationToken, ValueTask> makeParent)
+        ZooKeeperClient client, ZooKeeperSession session, string path, Func<Retry, ValueTask> makeParent)
     {
         var bound = client.InSession(session);
-        await bound.RetryInSession().TryCreateAsync(path, default, CreateMode.Ephemeral, () => makeParent(default))
-            .ConfigureAwait(false);
+        var retry = bound.RetryInSession();
+        await retry.TryCreateAsync(path, default, CreateMode.Ephemeral, () => makeParent(retry)).ConfigureAwait(false);
         return new Receipt(bound, session, path, 0);
     }
 }

@@ -35,7 +35,7 @@ internal static class ZnodeReads
     }
 }
 
-/// <summary>Reads that are retried until the client's timeout.</summary>
+/// <summary>The reads of a status through a client, with <see cref="Retries.RetryUntilTimeout"/>.</summary>
 internal sealed class ClientReads(ZooKeeperClient client, CancellationToken cancellation) : IZnodeReads
 {
     private readonly Retry _retry = client.RetryUntilTimeout(cancellation);
@@ -45,7 +45,7 @@ internal sealed class ClientReads(ZooKeeperClient client, CancellationToken canc
     public Task<string[]> ListAsync(string parent) => _retry.ListAsync(parent).AsTask();
 
     public ValueTask<List<(string Path, Znode Znode)>> GetChildrenAsync(string parent) =>
-        ParallelReads.ChildrenAsync(client, parent, cancellation);
+        _retry.ReadChildrenAsync(parent);
 
     public Task<Znode?> GetAsync(string path) => _retry.TryGetAsync(path).AsTask();
 

@@ -1,4 +1,5 @@
 using Quoll.Client;
+using Quoll.Client.Requests;
 using Quoll.Protocol;
 using Quoll.Protocol.Records;
 
@@ -37,7 +38,7 @@ internal enum RetryLimit
 /// Repeats a request after each error that <see cref="RequestErrors.IsTransient"/> accepts, up to a limit, and throws
 /// all other errors. The request must do no harm if it is made twice.
 /// </summary>
-internal sealed class Retry(ZooKeeperClient client, RetryLimit limit, CancellationToken cancellation)
+internal sealed class Retry(ZooKeeperClient client, RetryLimit limit, CancellationToken cancellation) : IRequester
 {
     public ZooKeeperClient Client => client;
 
@@ -92,6 +93,13 @@ internal sealed class Retry(ZooKeeperClient client, RetryLimit limit, Cancellati
         return true;
     }).ConfigureAwait(false);
 
+    /// <summary>Runs several reads in one session, and all of them again if that session ends.</summary>
+    public ValueTask<T> InOneSessionAsync<T>(Func<Retry, ValueTask<T>> reads) => RunAsync(async token =>
+    {
+        var bound = client.InSession(await GetSessionAsync().ConfigureAwait(false));
+        return await reads(bound.RetryInSession(token)).ConfigureAwait(false);
+    });
+
     public ValueTask SyncAsync(string path) => RunAsync(token => client.SyncAsync(path, token));
 
     public ValueTask<Stat?> ExistsAsync(string path) => RunAsync(token => client.ExistsAsync(path, token));
@@ -105,6 +113,21 @@ internal sealed class Retry(ZooKeeperClient client, RetryLimit limit, Cancellati
     /// <summary>Returns the names of the children; none if the parent does not exist.</summary>
     public async ValueTask<string[]> ListAsync(string parent) =>
         (await RunAsync(token => client.TryGetChildrenAsync(parent, token)).ConfigureAwait(false))?.Names ?? [];
+
+    /// <summary>Reads the children that exist and may be read, with their data; none without the parent.</summary>
+    public async ValueTask<List<(string Path, Znode Znode)>> ReadChildrenAsync(string parent)
+    {
+        var paths = (await ListAsync(parent).ConfigureAwait(false)).Select(name => ZnodePaths.Join(parent, name));
+        var reads = this.ReadZnodesAsync(paths, path => path, path => TryGetAsync(path).AsTask().UnlessHiddenAsync());
+        var found = new List<(string, Znode)>();
+        await foreach (var (path, read) in reads.ConfigureAwait(false))
+        {
+            if (read is { } znode)
+                found.Add((path, znode));
+        }
+
+        return found;
+    }
 
     public ValueTask<CreateResult?> TryCreateAsync(string path, ReadOnlyMemory<byte> data, CreateOptions options) =>
         RunAsync(token => client.TryCreateAsync(path, data, options, token));

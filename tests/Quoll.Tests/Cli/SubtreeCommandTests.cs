@@ -3,6 +3,7 @@ using Quoll.Cli;
 using Quoll.Cli.Backups;
 using Quoll.Cli.Shell;
 using Quoll.Client;
+using Quoll.Client.Requests;
 using Quoll.Protocol;
 using Quoll.Testing;
 using Quoll.Tests.Testing;
@@ -73,6 +74,7 @@ public sealed class SubtreeCommandTests : IAsyncLifetime
 
         // The child has been created again by the time it is read, but an export must not have it without its parent.
         var stage = new DataAhead(
+            new NoRetry(_client, Token),
             path => new RequestedContents(_client, path == "/a" ? "/gone" : path, SubtreeParts.Data, Token), budget: 2);
 
         var walked = await stage.WalkAsync(lists.ToAsyncEnumerable()).ToListAsync(Token);
@@ -83,7 +85,8 @@ public sealed class SubtreeCommandTests : IAsyncLifetime
     public async Task A_list_that_is_late_and_then_fails_does_not_hold_back_the_znodes_before_it()
     {
         var late = new TaskCompletionSource();
-        var stage = new DataAhead(path => new RequestedContents(_client, path, SubtreeParts.Data, Token), budget: 10);
+        var stage = new DataAhead(
+            new NoRetry(_client, Token), path => new(_client, path, SubtreeParts.Data, Token), budget: 10);
         await using var walk = stage.WalkAsync(ListAsync()).GetAsyncEnumerator(Token);
 
         Assert.True(await walk.MoveNextAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1), Token));

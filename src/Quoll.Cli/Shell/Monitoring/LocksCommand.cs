@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Quoll.Client;
+using Quoll.Client.Requests;
 using Quoll.Protocol;
 using Quoll.Tools.Locks;
 
@@ -8,7 +9,7 @@ namespace Quoll.Cli.Shell;
 /// <summary><c>locks</c>: reads the locks of a subtree as an ordinary client, so it works with every server.</summary>
 internal static class LocksCommand
 {
-    /// <summary>So many parents are read at once, and so many children of each.</summary>
+    /// <summary>So many parents are read at once.</summary>
     private const int AtOnce = 256;
 
     public static Command Create(ShellContext shell)
@@ -59,21 +60,27 @@ internal static class LocksCommand
     private static async Task<Dictionary<string, RecipeParent>> ReadQueuesAsync(
         ZooKeeperClient client, HashSet<string> queues, CancellationToken stop)
     {
-        var parents = new Dictionary<string, RecipeParent>();
+        var (parents, requester) = (new Dictionary<string, RecipeParent>(), new NoRetry(client, stop));
         foreach (var some in queues.SelectMany(RecipeRules.PartsOf).Distinct().Chunk(AtOnce))
         {
-            foreach (var parent in (await Task.WhenAll(some.Select(ReadAsync))).OfType<RecipeParent>())
+            var paths = (await Task.WhenAll(some.Select(UnlessOfWorkersAsync))).OfType<string>();
+            var reads = await requester.ReadZnodesAsync(paths, path => path, ReadOwnAsync).ToListAsync(stop);
+            var found = await Task.WhenAll(reads.Select(own => ReadParentAsync(requester, own.Item, own.Read)));
+            foreach (var parent in found.OfType<RecipeParent>())
                 parents[parent.Path] = parent;
         }
 
         return parents;
 
-        async Task<RecipeParent?> ReadAsync(string path)
+        async Task<string?> UnlessOfWorkersAsync(string path)
         {
             var signs = RecipeRules.SignsOfWorkers(path);
             var isOfWorkers = signs.Length > 0 && (await Task.WhenAll(signs.Select(ExistsAsync))).All(exists => exists);
-            return isOfWorkers ? null : await ReadParentAsync(client, path, stop);
+            return isOfWorkers ? null : path;
         }
+
+        // Returns the read when it has ended, because a refusal concerns only this parent.
+        Task<Task<Znode?>> ReadOwnAsync(string path) => Task.WhenAny([client.TryGetAsync(path, stop).AsTask()]);
 
         async Task<bool> ExistsAsync(string path)
         {
@@ -88,19 +95,19 @@ internal static class LocksCommand
         }
     }
 
-    private static async Task<RecipeParent?> ReadParentAsync(
-        ZooKeeperClient client, string path, CancellationToken stop)
+    private static async Task<RecipeParent?> ReadParentAsync(NoRetry requester, string path, Task<Znode?> ownRead)
     {
+        var (client, stop) = requester;
         try
         {
-            if (await client.TryGetAsync(path, stop) is not { } own)
+            if (await ownRead is not { } own)
                 return null;
             var names = (await client.TryGetChildrenAsync(path, stop))?.Names ?? [];
 
             // In this order, the first znode that still exists had none ahead of it when it was read.
-            var children = new List<RecipeZnode?>();
-            foreach (var some in ContenderName.InQueueOrder(names).Chunk(AtOnce))
-                children.AddRange(await Task.WhenAll(some.Select(ReadChildAsync)));
+            var children = await requester
+                .ReadZnodesAsync(ContenderName.InQueueOrder(names), name => Subtree.Join(path, name), ReadChildAsync)
+                .Select(child => child.Read).ToListAsync(stop);
             return new RecipeParent(path, [.. children.OfType<RecipeZnode>()]) { Says = RecipeZnode.TextIn(own.Data) };
         }
         catch (NoAuthException)

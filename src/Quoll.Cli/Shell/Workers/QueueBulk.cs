@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Quoll.Client;
+using Quoll.Client.Requests;
 using Quoll.Recipes;
 using Quoll.Recipes.Queues;
 using Quoll.Recipes.Requests;
@@ -76,7 +77,8 @@ internal sealed class QueueBulk(Invocation invocation, ZooKeeperClient client, s
         Func<string, string, string> describe)
     {
         string? last = null;
-        var results = ParallelReads.InOrderAsync(names.Distinct(), TryAsync, QueueRepairs.AtOnce);
+        var results = client.RetryUntilTimeout(invocation.Stop)
+            .ReadZnodesAsync(names.Distinct(), _repairs.GuessPath, TryAsync, QueueRepairs.AtOnce);
         await foreach (var (name, result) in results)
         {
             if (result.Item is not { } item)

@@ -19,8 +19,12 @@ public sealed class BarrierOwnerExample : HolderExample
     }
 
     // The barrier belongs to no session.
-    protected override Reaction On(BadDay day) =>
-        day is BadDay.FailingWork or BadDay.Stop or BadDay.StopWithoutServers ? base.On(day) : Reaction.GoesOn;
+    protected override Reaction On(BadDay day) => day switch
+    {
+        BadDay.EarlyStart => Reaction.Throws<RequestTimeoutException>(),
+        BadDay.FailingWork or BadDay.Stop or BadDay.StopWithoutServers => base.On(day),
+        _ => Reaction.GoesOn,
+    };
 
     protected override Task<bool> IsWorkingAsync() => Task.FromResult(Work.IsRunning);
 }
