@@ -17,7 +17,7 @@ public sealed class ZooKeeperSession
     private readonly HashSet<SessionHold> _holds = [];
     private readonly CancellationTokenSource _ended = new();
     private CancellationTokenSource _lease = new();
-    private Task _lapseReported = Task.CompletedTask;
+    private volatile TokenBatch? _lapse;
     private volatile Grant _grant;
     private volatile bool _hasLapsed;
     private volatile bool _isOver;
@@ -123,33 +123,31 @@ public sealed class ZooKeeperSession
         }
     }
 
-    /// <summary>Fires the lease's token and all holds if the lease has run out.</summary>
+    /// <summary>
+    /// Fires the lease's token and all holds if the lease has run out. A thread that finds the lease lapsed may give a
+    /// result to its caller next, so the tokens are cancelled when this call returns. Their callbacks may follow.
+    /// </summary>
     internal void CheckLease()
     {
         if (!_hasLapsed && LeaseRemaining <= TimeSpan.Zero)
-            _ = NotifyLapseAsync();
+            BeginLapse();
+        _lapse?.Cancel();
     }
 
-    private async Task NotifyLapseAsync()
+    private void BeginLapse()
     {
-        var reported = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Task[] fired;
         lock (_gate)
         {
-            // An answer may have renewed the lease meanwhile, or another thread has fired the tokens.
+            // An answer may have renewed the lease meanwhile, or another thread has begun.
             if (_hasLapsed || LeaseRemaining > TimeSpan.Zero)
                 return;
             SessionHold[] holds = [.. _holds];
             _holds.Clear();
-            _lapseReported = reported.Task;
-
-            // A thread that finds the lease lapsed gives its result to the caller. So the tokens are cancelled first; callbacks follow.
-            fired = [.. holds.Select(hold => hold.FireAsync()), Callbacks.FireAsync(_lease)];
+            _lapse = new TokenBatch(Callbacks, [.. holds.Select(hold => hold.Source), _lease]);
+            foreach (var hold in holds)
+                hold.Lapse = _lapse;
             _hasLapsed = true;
         }
-
-        await Task.WhenAll(fired).ConfigureAwait(false);
-        reported.SetResult();
     }
 
     /// <summary>Marks the session as ended; <see cref="NotifyEndedAsync"/> fires the tokens.</summary>
@@ -167,12 +165,23 @@ public sealed class ZooKeeperSession
     internal async Task NotifyEndedAsync()
     {
         CheckLease();
-        Task lapseReported;
-        lock (_gate)
-            lapseReported = _lapseReported;
-        if (!lapseReported.IsCompleted)
-            await lapseReported.WaitAsync(WaitTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var callbacks = _lapse?.Finished ?? Task.CompletedTask;
+        if (Callbacks.Place == CallbackPlace.OwnThreads)
+        {
+            FireEndedAfter(callbacks);
+            return;
+        }
+
+        if (!callbacks.IsCompleted)
+            await callbacks.WaitAsync(WaitTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Callbacks.FireAsync(_ended).ConfigureAwait(false);
+    }
+
+    // This has a thread of its own, and an await could continue on the pool.
+    private void FireEndedAfter(Task callbacks)
+    {
+        callbacks.Wait(WaitTimeout);
+        new TokenBatch(Callbacks, [_ended]).Cancel();
     }
 
     internal void Forget(SessionHold hold)

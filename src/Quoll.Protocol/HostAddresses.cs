@@ -23,6 +23,19 @@ internal static class HostAddresses
         }
     }
 
+    /// <summary>Like <see cref="OfAsync"/>, but blocks, and so needs no thread pool.</summary>
+    public static IPAddress[] Of(string host)
+    {
+        try
+        {
+            return IPAddress.TryParse(host, out var address) ? [address] : Dns.GetHostAddresses(host);
+        }
+        catch (ArgumentOutOfRangeException)
+        {
+            throw new SocketException((int)SocketError.HostNotFound);
+        }
+    }
+
     /// <summary>True for an address that means all addresses of a machine, and so does not say which machine.</summary>
     public static bool IsWildcard(string host) =>
         IPAddress.TryParse(host, out var at) && (at.Equals(IPAddress.Any) || at.Equals(IPAddress.IPv6Any));

@@ -1,6 +1,7 @@
 using Quoll.Interop.Recipes;
 using Quoll.Interop.Search;
 using Quoll.Interop.Servers;
+using Quoll.Interop.Sessions;
 using Xunit.MicrosoftTestingPlatform;
 using Xunit.Runner.InProc.SystemConsole;
 
@@ -16,6 +17,8 @@ internal static class TestProgram
     {
         if (arguments is [HolderProgram.Verb, var connectionString, var seconds])
             return await HolderProgram.RunAsync(connectionString, seconds);
+        if (arguments is [BurdenedProgram.Verb, var scene, var address, .. var tlsFiles])
+            return BurdenedProgram.Run(scene, address, tlsFiles);
         if (arguments is [MemorySearch.Verb, ..])
             return await MemorySearch.RunAsync(arguments);
 

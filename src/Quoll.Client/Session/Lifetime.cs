@@ -28,6 +28,14 @@ internal sealed class Lifetime(ZooKeeperClientOptions options, long start, Callb
 
     public TimeSpan ReceivedAt { get; private set; }
 
+    /// <summary>
+    /// How long the client may stop reading while callers take no answers. The answers to pings wait too, so this is a
+    /// tenth of the timeout, and less if earlier waits have used up half of the timeout.
+    /// </summary>
+    public TimeSpan ReadPause(TimeSpan now) => Session is { Timeout: var timeout }
+        ? Earlier(timeout / 10, _answeredAt + (timeout / 2) - now)
+        : TimeSpan.Zero;
+
     /// <summary>The time at which the session counts as ended although no server has reported that: after 4/3 of its timeout, as with
     /// Apache's client. By then the ensemble has expired the session, if it had a leader.</summary>
     public TimeSpan ExpiresAt => Session is { } session ? _answeredAt + (session.Timeout * 4 / 3) : TimeSpan.MaxValue;
@@ -149,14 +157,17 @@ internal sealed class Lifetime(ZooKeeperClientOptions options, long start, Callb
         return new SessionEnd(session);
     }
 
-    private sealed class LeaseLapse(ZooKeeperSession session) : IThreadPoolWorkItem
+    private sealed class LeaseLapse(ZooKeeperSession session) : ITokenWork
     {
         public void Execute() => session.CheckLease();
     }
 }
 
+/// <summary>A work item that fires a session's tokens, and so must not wait for the thread pool.</summary>
+internal interface ITokenWork : IThreadPoolWorkItem;
+
 /// <summary>Fires the tokens of a session that has ended.</summary>
-internal sealed class SessionEnd(ZooKeeperSession session) : IThreadPoolWorkItem
+internal sealed class SessionEnd(ZooKeeperSession session) : ITokenWork
 {
     public ZooKeeperSession Session { get; } = session;
 

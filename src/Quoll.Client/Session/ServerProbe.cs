@@ -13,7 +13,7 @@ internal static class ServerProbe
         using var timeout = new CancellationTokenSource(limit, host.Options.TimeProvider);
         try
         {
-            var stream = await Connection.DialAsync(host.Options, server, timeout.Token).ConfigureAwait(false);
+            var stream = await ServerDialer.DialAsync(host.Options, server, timeout.Token).ConfigureAwait(false);
             await using var _ = stream.ConfigureAwait(false);
             await stream.WriteAsync(Encoding.ASCII.GetBytes(word), timeout.Token).ConfigureAwait(false);
             await readAnswer(stream, timeout.Token).ConfigureAwait(false);
@@ -25,5 +25,20 @@ internal static class ServerProbe
         {
             return timeout.IsCancellationRequested ? "the server did not answer in time" : e.Message;
         }
+    }
+}
+
+/// <summary>Asks a server whether it has a quorum (<c>isro</c>), while the client is connected to one without.</summary>
+internal sealed class ReadWriteProbe(SessionHost host, ServerAddress server) : IThreadPoolWorkItem
+{
+    // A failure needs no handling: the client asks the next server later.
+    public void Execute() => _ = ServerProbe.SendAsync(host, server, "isro", host.Options.ConnectTimeout, ReadAsync);
+
+    private async Task ReadAsync(Stream stream, CancellationToken cancellationToken)
+    {
+        var answer = new byte[2];
+        await stream.ReadExactlyAsync(answer, cancellationToken).ConfigureAwait(false);
+        if (answer.AsSpan().SequenceEqual("rw"u8))
+            host.OnReadWriteServer(server);
     }
 }

@@ -7,7 +7,7 @@ namespace Quoll.Client.Session;
 /// </summary>
 internal sealed class TicketStep(KerberosClientLogin login, byte[] received)
 {
-    public void Begin(SessionHost host, int connection) => new Thread(() => Run(host, connection)) { IsBackground = true }.Start();
+    public void Begin(SessionHost host, int connection) => OwnThread.Start("Quoll Kerberos", () => Run(host, connection));
 
     private void Run(SessionHost host, int connection)
     {

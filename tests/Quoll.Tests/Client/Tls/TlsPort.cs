@@ -44,7 +44,7 @@ internal sealed class TlsPort : IDisposable
     {
         try
         {
-            await using var stream = await Connection.DialAsync(
+            await using var stream = await ServerDialer.DialAsync(
                 OptionsWith(tls), new(CompanyCertificates.Host, 2281), TestContext.Current.CancellationToken);
             await Subject;
             return null;
