@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Net;
-using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Quoll.Admin.Http;
 using Quoll.Core.Access;
@@ -29,7 +28,7 @@ internal sealed class MemberRoutes(AdminSubject subject)
     /// <summary>The most questions to one member at a time. They count towards its <c>maxClientCnxns</c>.</summary>
     private const int MaxQuestions = 8;
 
-    private readonly ServerQuestions _questions = new(tls: null);
+    private readonly ServerQuestions _questions = new(new FourLetterWord(Tls: null));
     private readonly ConcurrentDictionary<long, SemaphoreSlim> _turns = new();
     private readonly ConcurrentDictionary<string, (long Until, WordAnswer Answer)> _refusals = new();
     private readonly Lock _gate = new();
@@ -114,47 +113,30 @@ internal sealed class MemberRoutes(AdminSubject subject)
     {
         if (_refusals.TryGetValue(server, out var refusal) && Environment.TickCount64 < refusal.Until)
             return refusal.Answer;
-        var isSecured = false;
-        var answer = await FourLetterWord.AskAsync(OpenAsync, text, stop);
-        var wasCutOff = isSecured && answer.Why != FourLetterWord.TimedOut;
-        if (answer.Text is not (null or ""))
+        var answer = await WordsWith(stores).AskAsync(server, text, stop);
+        var why = answer switch
         {
+            { Contact: Contact.Distrusted } or { Contact: Contact.Rejected, WasSecured: false } =>
+                $"the TLS handshake failed: {answer.Why}",
+            { WasSecured: true, Contact: not (Contact.Answered or Contact.Late) } =>
+                "it has closed the connection, and may have refused this server's certificate",
+            _ => null,
+        };
+        if (answer.Contact == Contact.Answered)
             _refusals.TryRemove(server, out _);
-        }
-        else if (text == "srvr" && (answer.HandshakeFailed || wasCutOff))
-        {
-            var why = answer.HandshakeFailed
-                ? $"the TLS handshake failed: {answer.Why}"
-                : "it has closed the connection, and may have refused this server's certificate";
-            answer = answer with { Text = null, Why = why };
-            _refusals[server] = (Environment.TickCount64 + Pause, answer);
-        }
-
+        else if (text == "srvr" && why is not null)
+            _refusals[server] = (Environment.TickCount64 + Pause, answer = answer with { Why = why });
         return answer;
-
-        async Task<Stream> OpenAsync(CancellationToken late)
-        {
-            var stream = await ConnectAsync(server, stores, late);
-            isSecured = true;
-            return stream;
-        }
     }
 
     // The CA is asked after the handshake, because its answer needs the thread on which the handshake runs.
-    private static async Task<Stream> ConnectAsync(string server, ConnectionSecurity stores, CancellationToken stop)
+    private static FourLetterWord WordsWith(ConnectionSecurity stores)
     {
         List<X509Certificate2> kept = [];
-        var stream = await FourLetterWord.OpenAsync(new OrderedDialer(), server, () => stores.ToServer(Keep), stop);
-        try
+        return new(() => stores.ToServer(Keep))
         {
-            var fault = stores.Revocations is { } ca ? await ca.WhyRefusedAsync(kept).WaitAsync(stop) : null;
-            return fault is null ? stream : throw new AuthenticationException(fault);
-        }
-        catch
-        {
-            await stream.DisposeAsync();
-            throw;
-        }
+            AfterHandshake = stores.Revocations is { } ca ? stop => ca.WhyRefusedAsync(kept).WaitAsync(stop) : null,
+        };
 
         string? Keep(List<X509Certificate2> path)
         {

@@ -117,13 +117,13 @@ internal sealed class OtherServers(Func<ServerConfig> configuration, MemberRoute
 
     // Null if the server does not answer, refuses, or is Apache's. The overview shows that.
     private async Task<T?> SendAsync<T>(
-        Member member, AskedServer? server, string word, JsonTypeInfo<T> type, CancellationToken stop)
+        Member member, SurveyedServer? server, string word, JsonTypeInfo<T> type, CancellationToken stop)
         where T : class
     {
         var questions = routes.To(member, viewer: []).Questions;
         if (server is not { Answers: true } || !questions.MayBeQuoll(server))
             return null;
-        var (text, _) = await questions.Send(server.Server, questions.Wrap($"{word}?"), stop);
+        var (_, text, _) = await questions.Send(server.Name, questions.Wrap($"{word}?"), stop);
         try
         {
             return JsonSerializer.Deserialize(text ?? "null", type);
@@ -143,5 +143,5 @@ internal sealed class OtherServers(Func<ServerConfig> configuration, MemberRoute
     };
 
     /// <summary>Another server, its answer to <c>srvr</c> if its address is known, and its console.</summary>
-    private sealed record Found(string Name, AskedServer? Asked, string? Console);
+    private sealed record Found(string Name, SurveyedServer? Asked, string? Console);
 }

@@ -108,7 +108,7 @@ internal static class BackupCommand
     private static async Task<BackupSource> OfStoppedAsync(Invocation invocation, BackupSource source)
     {
         var isRunning = DataDirectory.IsLocked(source.DataDir) || DataDirectory.ForeignWriter(source.Logs) is not null
-            || (source.Server is { } server && (await AskedServer.AskAsync(server, invocation.Tls, invocation.Stop)).Answers);
+            || (source.Server is { } server && (await ShellSurvey.AskAsync(invocation, server)).Runs);
         return isRunning
             ? throw new ShellException(
                 $"A server is running on {source.DataDir}, so its newest transactions may be uncommitted. "
@@ -120,7 +120,7 @@ internal static class BackupCommand
     {
         var source = Sources.OpenServer(data, logs);
         var own = ServerAccess.Adopt(invocation, data) ?? source.Server;
-        var named = StatusCommands.Servers(invocation).ToList();
+        var named = invocation.Servers.ToList();
         var isNamed = invocation.Shell.Settings.IsServerGiven(invocation.Parsed) && named.Count == 1;
         var server = (isNamed ? null : own) ?? (named is [var one] ? one : throw new UsageException(
             "--server must name only the server that uses this data directory. "

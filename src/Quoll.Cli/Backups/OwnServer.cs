@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net.Security;
 using Quoll.Cli.Shell;
 using Quoll.Protocol;
@@ -6,6 +5,7 @@ using Quoll.Server.Config;
 using Quoll.Server.Files;
 using Quoll.Tools.Backups;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Backups;
 
@@ -15,14 +15,11 @@ internal static class OwnServer
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     /// <summary>Returns the server's answer, and the zxid to wait for; null if the answer names none.</summary>
-    public static async Task<(AskedServer Answer, Zxid? End)> AskAsync(
+    public static async Task<(SurveyedServer Answer, Zxid? End)> AskAsync(
         Invocation invocation, string server, Func<SslClientAuthenticationOptions>? tls)
     {
-        var start = Stopwatch.GetTimestamp();
-        AskedServer answer;
-        do
-            answer = await AskedServer.AskAsync(server, tls, invocation.Stop);
-        while (answer.Why == FourLetterWord.TimedOut && Stopwatch.GetElapsedTime(start) < Patience);
+        var words = new FourLetterWord(tls) { Limit = invocation.Timeout ?? Patience };
+        var answer = (await ShellSurvey.AskAsync(words, [server], invocation.Stop))[0];
 
         // A full disk gets no further, and the disks of all members tend to fill together.
         var isFull = answer.Field("Disk") == "full" && answer.Role != ServerRole.Standalone;
@@ -53,11 +50,11 @@ internal static class OwnServer
         if (obstacle is null)
         {
             var (answer, end) = await AskAsync(invocation, server, tls);
-            if (answer.Why == FourLetterWord.TimedOut)
+            if (answer.Contact is Contact.Late or Contact.Unreached)
             {
                 throw new ShellException(
-                    $"{server} has not answered for {Patience.TotalSeconds} s, so its files may lack confirmed writes. "
-                    + "Use the files of another member, or stop this server.");
+                    $"{server} has not answered for {(invocation.Timeout ?? Patience).TotalSeconds} s, so its files may "
+                    + "lack confirmed writes. Use the files of another member, or stop this server.");
             }
 
             // The files may be a container's volume, and the address that of a server on its host.
@@ -68,9 +65,7 @@ internal static class OwnServer
                 await new LogProof(running, TimeProvider.System).AwaitAsync(last, invocation.Stop);
             }
 
-            obstacle = !answer.Answers ? answer.Why
-                : answer.Health == ServerHealth.NeedsTls ? "it has closed the connection"
-                : isStranger ? "another server answers there" : null;
+            obstacle = isStranger ? "another server answers there" : answer.Why is "" ? null : answer.Why;
         }
 
         if (obstacle is not null)

@@ -72,7 +72,7 @@ internal sealed class PastCommands
 
     /// <summary>The path with the chroot of <c>--server</c>.</summary>
     public static string RealPath(Invocation invocation, string path) =>
-        ZnodeCopy.PathIn(RestoreCommand.ChrootOf(invocation) ?? "/", path.TrimEnd('/'));
+        ZnodeCopy.PathIn(invocation.Chroot ?? "/", path.TrimEnd('/'));
 
     private async Task<string> SourceOfAsync(Invocation invocation, string path)
     {

@@ -11,13 +11,14 @@ using Quoll.Server.Tls;
 using Quoll.Storage;
 using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Doctor;
 
 /// <summary>Runs a server's start up to its first write. Its refusals and warnings become findings.</summary>
 /// <param name="config">The configuration.</param>
 /// <param name="running">The answer at the configuration's client port; null if that port is free.</param>
-internal sealed class DryStart(ServerConfig config, AskedServer? running) : ILogger
+internal sealed class DryStart(ServerConfig config, SurveyedServer? running) : ILogger
 {
     public const string Refusal = "quoll serve would not start";
 
@@ -30,7 +31,7 @@ internal sealed class DryStart(ServerConfig config, AskedServer? running) : ILog
     private string? _occupant;
 
     /// <summary>After <see cref="Run"/>: the program at the client port, if that seems to be a server.</summary>
-    public AskedServer? RunningServer => _occupant is null ? null : running;
+    public SurveyedServer? RunningServer => _occupant is null ? null : running;
 
     /// <summary>True if a program on this machine listens on a client port of the configuration.</summary>
     public static bool IsClientPortTaken(ServerConfig config)
@@ -60,7 +61,7 @@ internal sealed class DryStart(ServerConfig config, AskedServer? running) : ILog
         _findings.AddRange(SharedAddresses());
         var condition = _occupant is null ? "" : $", once the running server has stopped ({_occupant})";
         _findings.Add(passed.Contains(false)
-            ? Finding.Fault($"{Refusal} with {config.File}.", "")
+            ? Finding.Fault("start-refused", $"{Refusal} with {config.File}.", "")
             : Finding.Ok($"quoll serve would start with {config.File}{condition}"));
         return [.. _findings.Distinct()];
     }
@@ -72,7 +73,7 @@ internal sealed class DryStart(ServerConfig config, AskedServer? running) : ILog
 
     public void Log<TState>(
         LogLevel logLevel, EventId eventId, TState state, Exception? exception,
-        Func<TState, Exception?, string> formatter) => _findings.Add(Finding.Warn(formatter(state, exception), ""));
+        Func<TState, Exception?, string> formatter) => _findings.Add(Finding.Warn("start-warning", formatter(state, exception), ""));
 
     // Such a file starts, but the two servers cannot both run.
     private IEnumerable<Finding> SharedAddresses() =>
@@ -84,13 +85,13 @@ internal sealed class DryStart(ServerConfig config, AskedServer? running) : ILog
         group member.Id by $"{Member.InBrackets(address.Host.ToLowerInvariant())}:{port}" into users
         let ids = users.Distinct().Order().ToList()
         where ids.Count > 1
-        select Finding.Warn(
+        select Finding.Warn("shared-address",
             $"Servers {string.Join(" and ", ids)} have the same address, {users.Key}, so only one of them can run.",
             "Correct the host or the ports in their server.N entries.");
 
     private DataChecks DataChecksOf(StartChecks checks) => new(config, checks, isInUse: _occupant is not null)
     {
-        IsRunningServerEmpty = running is not null && ServerAnswer.Of(running).Znodes <= BuiltInZnodes,
+        IsRunningServerEmpty = running?.Load.Znodes <= BuiltInZnodes,
     };
 
     private bool Passes(StartChecks checks, Action check)
@@ -102,7 +103,7 @@ internal sealed class DryStart(ServerConfig config, AskedServer? running) : ILog
         }
         catch (Exception e) when (Explain(checks, e) is { } refusal)
         {
-            _findings.Add(Finding.Fault(refusal, ""));
+            _findings.Add(Finding.Fault("start-obstacle", refusal, ""));
             return false;
         }
     }
@@ -123,7 +124,7 @@ internal sealed class DryStart(ServerConfig config, AskedServer? running) : ILog
         // Without a client certificate, a TLS port tells nothing about its server.
         var answers = running is { Serves: true } || (running is not null && config.Listen.Port is null)
             || running?.Mode.Contains("ZooKeeper", StringComparison.Ordinal) == true;
-        return checks.ForeignWriter ?? (answers ? $"it listens at {running!.Server}" : null);
+        return checks.ForeignWriter ?? (answers ? $"it listens at {running!.Name}" : null);
     }
 
     private void CheckCertificates(StartChecks checks)
@@ -152,7 +153,7 @@ internal sealed class DryStart(ServerConfig config, AskedServer? running) : ILog
         catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressNotAvailable
             && config.Quorum is { HasOthers: true, BindRetries: 0 })
         {
-            _findings.Add(Finding.Warn(StartChecks.WhyNoPort(config, e),
+            _findings.Add(Finding.Warn("address-missing", StartChecks.WhyNoPort(config, e),
                 "At startup, the server will wait until that address is assigned to this machine. "
                 + "Check that the configured address is correct."));
         }

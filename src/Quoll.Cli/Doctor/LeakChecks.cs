@@ -20,11 +20,10 @@ internal static class LeakChecks
         ServerQuestions questions, IReadOnlyList<SurveyedServer> servers, CancellationToken stop)
     {
         List<Finding> findings = [.. OfHiddenLists(servers)];
-        foreach (var server in servers.Where(server => server.Answer is { Serves: true, Watches: >= ManyOfClient }))
+        foreach (var server in servers.Where(server => server is { HasRole: true, Load.Watches: >= ManyOfClient }))
         {
-            var (listed, _) = await questions.ViewAsync(
-                server.Asked, MostWatches, PeerJson.Default.ConnectionLines, stop);
-            findings.AddRange(OfWatches(server.Answer, listed?.Lines));
+            var (listed, _) = await questions.ViewAsync(server, MostWatches, PeerJson.Default.ConnectionLines, stop);
+            findings.AddRange(OfWatches(server, listed?.Lines));
         }
 
         return findings;
@@ -32,28 +31,28 @@ internal static class LeakChecks
 
     /// <param name="server">The server.</param>
     /// <param name="lines">Its clients with most watches, as in <c>cons</c>; null if it does not list them.</param>
-    public static IEnumerable<Finding> OfWatches(ServerAnswer server, IEnumerable<string>? lines)
+    public static IEnumerable<Finding> OfWatches(SurveyedServer server, IEnumerable<string>? lines)
     {
         if (lines is null)
             return OfUnlistedWatches(server);
         return lines.SelectMany(line => ShellConnection.Parse(server.Name, line))
             .Where(client => client.Watches >= ManyOfClient).OrderByDescending(client => client.Watches).Take(MaxNamed)
-            .Select(client => Finding.Warn(
+            .Select(client => Finding.Warn("many-watches",
                 $"{server.Name}: the client {client.Address} (session {client.Session}) has {client.Watches} watches.",
                 "If it leaks them, restart it, or end its session with quoll sessions --end."));
     }
 
     // Many clients with a few watches each are usual. If even their average is high, one of them has too many.
-    private static Finding[] OfUnlistedWatches(ServerAnswer server)
+    private static Finding[] OfUnlistedWatches(SurveyedServer server)
     {
-        if (!(server.Watches >= ManyOfServer || server.Watches >= ManyOfClient * server.Connections))
+        var (watches, connections) = (server.Load.Watches, server.Load.Connections);
+        if (!(watches >= ManyOfServer || watches >= ManyOfClient * connections))
             return [];
-        var what = $"{server.Name} has {server.Watches} watches for {server.Connections} connections, "
-            + "so a client may leak them.";
-        var advice = server.Program.StartsWith("quoll-", StringComparison.Ordinal)
+        var what = $"{server.Name} has {watches} watches for {connections} connections, so a client may leak them.";
+        var advice = server.IsQuoll
             ? "To see which client, run doctor as the superuser."
             : "Apache's server lists them by session with the four-letter word wchc, which can pause the server.";
-        return [Finding.Warn(what, advice)];
+        return [Finding.Warn("many-watches", what, advice)];
     }
 
     // A server that sends its own report has these findings in it, with the paths that the caller may see.
@@ -64,7 +63,7 @@ internal static class LeakChecks
             return [];
         return
         [
-            Finding.Warn(
+            Finding.Warn("many-children",
                 "A znode has so many children that Java's client cannot read their list by default.",
                 "To see its path, run doctor as the superuser."),
         ];

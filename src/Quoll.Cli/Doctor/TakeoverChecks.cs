@@ -28,12 +28,12 @@ internal static partial class TakeoverChecks
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return [Finding.Warn($"Could not check the service zookeeper: {e.Message}", "Run this command as root.")];
+            return [Finding.Warn("service-unchecked", $"Could not check the service zookeeper: {e.Message}", "Run this command as root.")];
         }
 
         return
         [
-            Finding.Warn(
+            Finding.Warn("apache-service",
                 "A systemd unit that requires zookeeper.service can start Apache's server, "
                 + "which would serve its old data.",
                 "If Quoll has replaced that server, run: sudo /usr/share/quoll/take-over --block-old-service"),

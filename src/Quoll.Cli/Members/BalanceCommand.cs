@@ -5,6 +5,7 @@ using Quoll.Cli.Shell;
 using Quoll.Protocol;
 using Quoll.Protocol.Records;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Members;
 
@@ -49,7 +50,7 @@ internal static class BalanceCommand
             if (requests.Closed == before)
             {
                 throw requests.Failure(
-                    $"no session on {fullest.Server} can move to another server (local sessions never can)");
+                    $"no session on {fullest.Name} can move to another server (local sessions never can)");
             }
 
             servers = await UntilBackAsync(invocation, requests, servers);
@@ -71,21 +72,21 @@ internal static class BalanceCommand
     private static async Task<string[]> DistinctServersAsync(Invocation invocation, MemberRequests requests)
     {
         var names = new Dictionary<long, string>();
-        foreach (var server in await AskAsync(requests, StatusCommands.Servers(invocation)))
-            names.TryAdd(await requests.ShortIdOfAsync(server), server.Server);
+        foreach (var server in await AskAsync(requests, invocation.Servers))
+            names.TryAdd(await requests.ShortIdOfAsync(server), server.Name);
         return names.Count >= 2
             ? [.. names.Values]
             : throw new UsageException("Name at least two servers in --server: those that your clients use.");
     }
 
     // Closing more connections would harm more clients, if they cannot reconnect.
-    private static async Task<AskedServer[]> UntilBackAsync(
-        Invocation invocation, MemberRequests requests, AskedServer[] before)
+    private static async Task<SurveyedServer[]> UntilBackAsync(
+        Invocation invocation, MemberRequests requests, SurveyedServer[] before)
     {
         for (var round = 1; ; round++)
         {
             await Task.Delay(Round, invocation.Stop);
-            var servers = await AskAsync(requests, before.Select(server => server.Server));
+            var servers = await AskAsync(requests, before.Select(server => server.Name));
             var missing = before.Sum(ClientsOf) - servers.Sum(ClientsOf);
             if (missing <= 0)
                 return servers;
@@ -98,7 +99,7 @@ internal static class BalanceCommand
         }
     }
 
-    private static async Task<AskedServer[]> AskAsync(MemberRequests requests, IEnumerable<string> names)
+    private static async Task<SurveyedServer[]> AskAsync(MemberRequests requests, IEnumerable<string> names)
     {
         var servers = await requests.States.AskAsync(names);
         return servers.Select(EnsembleCheck.ProblemOf).OfType<string>().FirstOrDefault() is { } problem
@@ -107,26 +108,26 @@ internal static class BalanceCommand
     }
 
     // The connection that asks counts, too.
-    private static int ClientsOf(AskedServer server) =>
+    private static int ClientsOf(SurveyedServer server) =>
         int.TryParse(server.Field("Connections"), CultureInfo.InvariantCulture, out var count)
             ? Math.Max(count - 1, 0)
-            : throw new ShellException($"Stopped: {server.Server} does not report its connections.");
+            : throw new ShellException($"Stopped: {server.Name} does not report its connections.");
 
-    private static int FairShare(AskedServer[] servers) => (int)Math.Ceiling(servers.Average(ClientsOf));
+    private static int FairShare(SurveyedServer[] servers) => (int)Math.Ceiling(servers.Average(ClientsOf));
 
-    private static bool AreEven(AskedServer[] servers) =>
+    private static bool AreEven(SurveyedServer[] servers) =>
         servers.Max(ClientsOf) <= Math.Ceiling(servers.Average(ClientsOf) * 1.1);
 
-    private static int Lack(AskedServer[] servers) =>
+    private static int Lack(SurveyedServer[] servers) =>
         servers.Sum(server => Math.Max(FairShare(servers) - ClientsOf(server), 0));
 
-    private static string Numbers(AskedServer[] servers) =>
-        string.Join(", ", servers.Select(server => $"{server.Server} has {ClientsOf(server)}"));
+    private static string Numbers(SurveyedServer[] servers) =>
+        string.Join(", ", servers.Select(server => $"{server.Name} has {ClientsOf(server)}"));
 
-    private static JsonObject ToJson(int closed, AskedServer[] servers) => new()
+    private static JsonObject ToJson(int closed, SurveyedServer[] servers) => new()
     {
         ["closed"] = closed,
         ["servers"] = JsonAnswer.Array(
-            servers, server => new JsonObject { ["server"] = server.Server, ["connections"] = ClientsOf(server) }),
+            servers, server => new JsonObject { ["server"] = server.Name, ["connections"] = ClientsOf(server) }),
     };
 }

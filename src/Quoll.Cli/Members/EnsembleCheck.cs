@@ -2,6 +2,7 @@ using Quoll.Core.Quorum;
 using Quoll.Protocol;
 using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Members;
 
@@ -10,7 +11,7 @@ internal static class EnsembleCheck
 {
     /// <summary>Returns what is wrong; null if the ensemble is whole.</summary>
     /// <remarks><see cref="SyncProof"/> checks whether the servers have all transactions.</remarks>
-    public static string? Problem(IReadOnlyCollection<AskedServer> servers)
+    public static string? Problem(IReadOnlyCollection<SurveyedServer> servers)
     {
         foreach (var server in servers)
         {
@@ -23,37 +24,39 @@ internal static class EnsembleCheck
         {
             return leaders.Length == 0
                 ? "no server leads the ensemble"
-                : $"{string.Join(" and ", leaders.Select(leader => leader.Server))} each claim to be the leader";
+                : $"{string.Join(" and ", leaders.Select(leader => leader.Name))} each claim to be the leader";
         }
 
         return servers.Select(server => IfAhead(server, leaders[0])).FirstOrDefault(why => why is not null);
     }
 
     /// <summary>Returns why a server has no role in an ensemble; null if it has one.</summary>
-    public static string? ProblemOf(AskedServer server) =>
-        !server.Answers ? $"{server.Server} does not answer: {server.Why}"
-        : !server.IsReady ? $"{server.Server} is not serving clients"
+    public static string? ProblemOf(SurveyedServer server) =>
+        !server.Answers ? $"{server.Name} does not answer: {server.Why}"
+        : server.Contact != Contact.Answered ? $"{server.Name} cannot be queried: {server.Why}"
+        : !server.IsReady ? $"{server.Name} is not serving clients"
         : server.HasOthers ? null
-        : $"{server.Server} is not in an ensemble ({server.Mode}): its configuration has no server.N entries";
+        : $"{server.Name} is not in an ensemble ({server.Mode}): its configuration has no server.N entries";
 
     /// <summary>Returns a fault that leaves no healthy quorum during a restart; null if there is none.</summary>
     public static string? FaultOfOthers(
-        EnsembleConfig list, IReadOnlyDictionary<long, AskedServer> members, VoterLinks links, string restarting)
+        EnsembleConfig list, IReadOnlyDictionary<long, SurveyedServer> members, string restarting)
     {
-        var id = members.Keys.FirstOrDefault(member => members[member].Server == restarting, -1);
+        var links = SurveyedServer.LinksOf(members.Values);
+        var id = members.Keys.FirstOrDefault(member => members[member].Name == restarting, -1);
         var others = members.Keys.Intersect(list.Voters).Where(voter => voter != id).ToList();
         var faulty = others.FindAll(voter => members[voter].Fault is not null);
         var healthy = others.Except(faulty).ToList();
         if (new VoterTally(list, healthy, links).CanStop(id))
             return null;
         return faulty is [var first, ..]
-            ? $"{members[first].Server} {members[first].Fault!.Summary}"
+            ? $"{members[first].Name} {members[first].Fault!.Summary}"
             : links.BrokenAmong(healthy).FirstOrDefault()?.ToString();
     }
 
-    private static string? IfAhead(AskedServer server, AskedServer leader) =>
+    private static string? IfAhead(SurveyedServer server, SurveyedServer leader) =>
         server.Zxid is { } zxid && leader.Zxid is { } last && new Zxid(zxid).Epoch > new Zxid(last).Epoch
-            ? $"{server.Server} is at zxid 0x{zxid:x}, in a later epoch than the leader {leader.Server}. "
+            ? $"{server.Name} is at zxid 0x{zxid:x}, in a later epoch than the leader {leader.Name}. "
                 + "A member cannot be ahead of its leader, so check whether one of them belongs to another ensemble"
             : null;
 }

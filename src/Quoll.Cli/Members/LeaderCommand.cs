@@ -5,6 +5,7 @@ using Quoll.Cli.Shell;
 using Quoll.Core.Quorum;
 using Quoll.Protocol.Records;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Members;
 
@@ -23,7 +24,7 @@ internal static class LeaderCommand
         {
             var requests = new MemberRequests(invocation);
             var config = await requests.ReadConfigAsync(invocation.Get(wanted));
-            var members = MemberSearch.AnswersOf(await requests.States.FindAsync(config));
+            var members = await requests.States.FindAsync(config);
             var leader = LeaderIn(members, config);
             if (invocation.Get(wanted) is { } next && next != leader)
             {
@@ -40,14 +41,14 @@ internal static class LeaderCommand
                 leader = next;
             }
 
-            var address = members[leader].Server;
+            var address = members[leader].Name;
             invocation.Show(
                 () => $"Server {leader} leads, at {address}.",
                 () => new JsonObject { ["id"] = leader, ["server"] = address });
         }, wanted);
     }
 
-    private static long LeaderIn(Dictionary<long, AskedServer> members, EnsembleConfig config) =>
+    private static long LeaderIn(Dictionary<long, SurveyedServer> members, EnsembleConfig config) =>
         members.Where(member => member.Value.Leads).Select(member => member.Key).ToArray() switch
         {
             [var one] => one,
@@ -57,10 +58,10 @@ internal static class LeaderCommand
             var several => throw new ShellException($"Servers {string.Join(" and ", several)} both claim to lead."),
         };
 
-    private static async Task UntilLeadsAsync(Invocation invocation, MemberStates states, long id, AskedServer target)
+    private static async Task UntilLeadsAsync(Invocation invocation, MemberStates states, long id, SurveyedServer target)
     {
         var start = Stopwatch.GetTimestamp();
-        while (await states.AskAsync([target.Server]) is not [{ Leads: true }])
+        while (await states.AskAsync([target.Name]) is not [{ Leads: true }])
         {
             if (Stopwatch.GetElapsedTime(start) > Timeout)
             {

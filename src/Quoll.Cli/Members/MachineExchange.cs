@@ -3,6 +3,7 @@ using Quoll.Cli.Shell;
 using Quoll.Client;
 using Quoll.Core.Quorum;
 using Quoll.Protocol;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Members;
 
@@ -76,7 +77,7 @@ internal sealed class MachineExchange(Invocation invocation, ZooKeeperClient cli
             return now.IfOldRuns(number) ?? now.New.GetValueOrDefault(number) switch
             {
                 { Serves: true } => null,
-                { Answers: true } started => $"{started.Server} is not serving yet{IfRefused}",
+                { Answers: true } started => $"{started.Name} is not serving yet{IfRefused}",
                 _ => $"{address} is not serving yet",
             };
         }
@@ -89,15 +90,15 @@ internal sealed class MachineExchange(Invocation invocation, ZooKeeperClient cli
         while (left.Count > 0)
         {
             var next = (await guide.States.AskAsync(left)).OrderBy(server => server.Leads).First();
-            left.Remove(next.Server);
-            await using var own = new ZooKeeperClient(client.Options with { ConnectionString = next.Server });
+            left.Remove(next.Name);
+            await using var own = new ZooKeeperClient(client.Options with { ConnectionString = next.Name });
             if (await HasAsync(own, member, invocation.Stop) == true)
                 continue;
-            await guide.RequireOthersHealthyAsync(next.Server, list);
-            guide.Say($"Write the new entry of server {member.Id} into the configuration of {next.Server} "
-                + $"({next.Mode}), and restart {next.Server}.");
-            await guide.AwaitRestartAsync(next.Server, servers, _ => HasAsync(own, member, invocation.Stop));
-            guide.Say($"{next.Server} now uses the new server.{member.Id} entry, and all servers are in sync.");
+            await guide.RequireOthersHealthyAsync(next.Name, list);
+            guide.Say($"Write the new entry of server {member.Id} into the configuration of {next.Name} "
+                + $"({next.Mode}), and restart {next.Name}.");
+            await guide.AwaitRestartAsync(next.Name, servers, _ => HasAsync(own, member, invocation.Stop));
+            guide.Say($"{next.Name} now uses the new server.{member.Id} entry, and all servers are in sync.");
         }
     }
 

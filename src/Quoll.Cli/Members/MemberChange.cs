@@ -70,18 +70,18 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
         if (Parse(await client.GetConfigAsync(invocation.Stop)) is not { } before || Wanted(before, change) is not { } after)
             return null;
         var found = await _states.AskAsync(before, after);
-        var (now, then) = found;
-        var answers = now.UnionBy(then, each => each.Key).ToDictionary();
-        var lags = await _states.LagsAsync(from server in answers.Values where server.Serves select server.Server);
-        var silent = answers.Keys.Where(id => !answers[id].Serves || lags.ContainsKey(answers[id].Server));
+        var (old, next) = found;
+        var answers = old.UnionBy(next, each => each.Key).ToDictionary();
+        var lags = await _states.LagsAsync(from server in answers.Values where server.Serves select server.Name);
+        var silent = answers.Keys.Where(id => !answers[id].Serves || lags.ContainsKey(answers[id].Name));
         var taken = await Task.WhenAll(
             from member in after.Members.Values
-            where now.GetValueOrDefault(member.Id) is { Answers: true }
+            where old.GetValueOrDefault(member.Id) is { Answers: true }
             select NewPorts.TakenAsync(member, before, invocation.Stop));
 
         return new MemberPlan(before, after, silent.Where(_ => !found.IsBlind).ToHashSet())
         {
-            Replaced = [.. now.Keys.Where(id => !now[id].Answers && then.GetValueOrDefault(id) is { Answers: true })],
+            Replaced = [.. old.Keys.Where(id => !old[id].Runs && next.GetValueOrDefault(id) is { Answers: true })],
             Unhealthy = answers.Where(each => each.Value.Fault is not null && !found.IsBlind)
                 .ToDictionary(each => each.Key, each => each.Value.Fault!),
             Links = found.Links,
@@ -91,8 +91,8 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
 
         // The command waits for a new voter that is silent, but not for one that has moved.
         bool IsUnchecked(Member voter) => before.Voters.Contains(voter.Id)
-            ? HasMoved(voter) && then.GetValueOrDefault(voter.Id) is not { Answers: true }
-            : !then.ContainsKey(voter.Id);
+            ? HasMoved(voter) && next.GetValueOrDefault(voter.Id) is not { Answers: true }
+            : !next.ContainsKey(voter.Id);
 
         bool HasMoved(Member voter) => voter.Addresses.ExceptBy(
             before.Members[voter.Id].Addresses.Select(address => address.Host), address => address.Host).Any();
@@ -229,12 +229,12 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
         var (_, answers) = await _states.AskAsync(plan.Before, plan.After);
         var voters = plan.NewVoters.Where(member => answers.ContainsKey(member.Id)).ToArray();
         var lags = await _states.LagsAsync(
-            from member in voters where answers[member.Id].Serves select answers[member.Id].Server);
+            from member in voters where answers[member.Id].Serves select answers[member.Id].Name);
         return
         [
             .. from member in voters
                let answer = answers[member.Id]
-               let why = EnsembleCheck.ProblemOf(answer) ?? lags.GetValueOrDefault(answer.Server)
+               let why = EnsembleCheck.ProblemOf(answer) ?? lags.GetValueOrDefault(answer.Name)
                where why is not null
                select (member, answer is { Answers: true, Serves: false }, why),
         ];

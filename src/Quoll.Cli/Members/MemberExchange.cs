@@ -32,7 +32,7 @@ internal sealed class MemberExchange(Invocation invocation, ZooKeeperClient clie
             var plan = await _changes.PlanAsync(change);
             list = MemberChange.Parse(await _changes.MakeAsync(change, plan, isForced: false)) ?? await _changes.ReadAsync();
             if ((await guide.States.AskAsync(list)).Values is { Count: > 0 } servers)
-                client.SetServers(string.Join(',', servers.Select(server => server.Server)) + client.Root);
+                client.SetServers(string.Join(',', servers.Select(server => server.Name)) + client.Root);
             await guide.RequireWholeAsync(list);
             guide.Say(keepsNumber
                 ? $"Server {old} has moved, and all servers are in sync."

@@ -17,8 +17,8 @@ internal sealed class MemberStates(Invocation invocation)
 
     /// <summary>Returns the address at which this program has asked a member.</summary>
     /// <exception cref="UsageException">It is unknown.</exception>
-    public static string AddressOf(long id, IReadOnlyDictionary<long, AskedServer> members) =>
-        members.GetValueOrDefault(id)?.Server
+    public static string AddressOf(long id, IReadOnlyDictionary<long, SurveyedServer> members) =>
+        members.GetValueOrDefault(id)?.Name
         ?? throw new UsageException(
             $"The client address of server {id} is unknown. "
             + "Add it to --server. If that server moves to another machine, add its old and its new address.");
@@ -28,16 +28,8 @@ internal sealed class MemberStates(Invocation invocation)
         SearchAsync(list, search => search.AsSurveyedAsync(list));
 
     /// <inheritdoc cref="MemberSearch.FindAsync(EnsembleConfig)"/>
-    public async Task<Dictionary<long, AskedServer>> AskAsync(EnsembleConfig list) =>
-        MemberSearch.AnswersOf(await SearchAsync(list, search => search.FindAsync(list)));
-
-    /// <inheritdoc cref="EnsembleCheck.FaultOfOthers"/>
-    public async Task<string?> FaultOfOthersAsync(EnsembleConfig list, string restarting)
-    {
-        var found = await SearchAsync(list, search => search.FindAsync(list));
-        return EnsembleCheck.FaultOfOthers(
-            list, MemberSearch.AnswersOf(found), SurveyedServer.LinksOf(found.Values), restarting);
-    }
+    public Task<Dictionary<long, SurveyedServer>> AskAsync(EnsembleConfig list) =>
+        SearchAsync(list, search => search.FindAsync(list));
 
     /// <inheritdoc cref="MemberSearch.FindAsync(EnsembleConfig, EnsembleConfig)"/>
     public Task<ChangedMembers> AskAsync(EnsembleConfig before, EnsembleConfig after) =>
@@ -52,13 +44,13 @@ internal sealed class MemberStates(Invocation invocation)
         {
             var found = await search.FindAsync(list);
             var ids = list.Members.Keys.Order()
-                .Where(id => id != mayHaveStopped || found.GetValueOrDefault(id) is { Asked.Answers: true }).ToList();
+                .Where(id => id != mayHaveStopped || found.GetValueOrDefault(id) is { Answers: true }).ToList();
             if (ids.TrueForAll(found.ContainsKey))
-                return ([.. ids.Select(id => found[id].Asked.Server)], null);
-            var unknown = search.Named.FirstOrDefault(server => server.Answer.Id is null)?.Asked;
+                return ([.. ids.Select(id => found[id].Name)], null);
+            var unknown = search.Named.FirstOrDefault(server => server.Id is null);
             if (unknown is null || search.Named.Count < ids.Count)
                 throw new UsageException($"The ensemble has {MemberPlan.Of(ids)}: name each of them in --server.");
-            return ([], EnsembleCheck.ProblemOf(unknown) ?? $"the server id of {unknown.Server} is unknown. "
+            return ([], EnsembleCheck.ProblemOf(unknown) ?? $"the server id of {unknown.Name} is unknown. "
                 + "Check that it is a member of this ensemble, and accepts client sessions");
         });
 
@@ -71,8 +63,7 @@ internal sealed class MemberStates(Invocation invocation)
         new SyncProof(TransactAsync, AskAsync, () => Task.Delay(ShortPause, invocation.Stop)).LagsAsync(servers);
 
     /// <summary>Returns the answers of these servers, in this order.</summary>
-    public Task<AskedServer[]> AskAsync(IEnumerable<string> servers) =>
-        Task.WhenAll(servers.Select(AskAsync));
+    public Task<SurveyedServer[]> AskAsync(IEnumerable<string> servers) => ShellSurvey.AskAsync(invocation, servers);
 
     /// <summary>Waits until a check finds no problem.</summary>
     /// <param name="timeout">The longest time to wait.</param>
@@ -98,11 +89,11 @@ internal sealed class MemberStates(Invocation invocation)
     private async Task<T> SearchAsync<T>(EnsembleConfig list, Func<MemberSearch, Task<T>> find)
     {
         await using var survey = new ShellSurvey(invocation) { Ensemble = list };
-        var state = await survey.RunAsync(StatusCommands.Servers(invocation));
+        var state = await survey.RunAsync();
         return await find(new MemberSearch(state.Servers, survey.Questions, invocation.Stop));
     }
 
-    private Task<AskedServer> AskAsync(string server) => AskedServer.AskAsync(server, invocation.Tls, invocation.Stop);
+    private Task<SurveyedServer> AskAsync(string server) => ShellSurvey.AskAsync(invocation, server);
 
     // The client's server may change or restart at any time while the servers of an ensemble are changed.
     private async Task<long> TransactAsync()

@@ -1,5 +1,6 @@
 using Quoll.Core.Quorum;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Members;
 
@@ -16,22 +17,22 @@ internal sealed class ProgramExchange(RestartGuide guide, bool toQuoll)
         for (var left = Left(await guide.States.AskAsync(servers)); left.Count > 0; left = Left(await guide.States.AskAsync(servers)))
         {
             var next = left[0];
-            await guide.RequireOthersHealthyAsync(next.Server, config);
+            await guide.RequireOthersHealthyAsync(next.Name, config);
             var program = next.IsQuoll ? "Quoll" : next.Version;
-            guide.Say($"{servers.Length - left.Count + 1} of {servers.Length}: stop {next.Server} "
+            guide.Say($"{servers.Length - left.Count + 1} of {servers.Length}: stop {next.Name} "
                 + $"({next.Mode}, {program}). "
                 + (next.IsQuoll ? "Use SIGTERM, so that it answers its clients and hands over any leadership. " : "")
                 + $"Then start {Name} on the same files, as the same user:\n"
                 + (toQuoll ? "  quoll serve /etc/zookeeper/conf/zoo.cfg" : "  zkServer.sh start /etc/zookeeper/conf/zoo.cfg"));
             await guide.AwaitRestartAsync(
-                next.Server, servers, answer => Task.FromResult<bool?>(answer.IsQuoll == toQuoll));
-            guide.Say($"{next.Server} now runs {Name}. All servers are in sync.");
+                next.Name, servers, answer => Task.FromResult<bool?>(answer.IsQuoll == toQuoll));
+            guide.Say($"{next.Name} now runs {Name}. All servers are in sync.");
         }
 
         guide.Say($"All {servers.Length} servers run {Name}.");
     }
 
     // The servers that still run the other program. The leader is the last, so that there is only one election.
-    private IReadOnlyList<AskedServer> Left(IEnumerable<AskedServer> servers) =>
+    private IReadOnlyList<SurveyedServer> Left(IEnumerable<SurveyedServer> servers) =>
         [.. servers.Where(server => server.IsQuoll != toQuoll).OrderBy(server => server.Leads)];
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Quoll.Cli.Shell;
 using Quoll.Core.Quorum;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Members;
 
@@ -40,7 +41,8 @@ internal sealed class RestartGuide(Invocation invocation, TimeSpan timeout)
     /// <exception cref="ShellException">Another voter has a fault, so the restart could stop the ensemble.</exception>
     public async Task RequireOthersHealthyAsync(string restarting, EnsembleConfig list)
     {
-        var problem = await States.UntilAsync(ForElections, () => States.FaultOfOthersAsync(list, restarting));
+        var problem = await States.UntilAsync(
+            ForElections, async () => EnsembleCheck.FaultOfOthers(list, await States.AskAsync(list), restarting));
         if (problem is not null)
             throw Stop(problem);
     }
@@ -51,14 +53,14 @@ internal sealed class RestartGuide(Invocation invocation, TimeSpan timeout)
     /// <param name="isNew">Tells whether a serving server has what it was restarted for; null if unknown.</param>
     /// <exception cref="ShellException">Something is not as expected.</exception>
     public async Task AwaitRestartAsync(
-        string server, IReadOnlyCollection<string> all, Func<AskedServer, Task<bool?>> isNew)
+        string server, IReadOnlyCollection<string> all, Func<SurveyedServer, Task<bool?>> isNew)
     {
         var watch = new RestartWatch(server);
         var stoppedAt = 0L;
         while (true)
         {
             var answers = await States.AskAsync(all);
-            var answer = answers.First(each => each.Server == server);
+            var answer = answers.First(each => each.Name == server);
             if (watch.OnAnswers(answers, answer.Serves ? await isNew(answer) : null) is { } unexpected)
                 throw Stop(unexpected);
             if (watch.IsDone)

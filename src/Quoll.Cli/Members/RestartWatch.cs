@@ -1,4 +1,5 @@
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Members;
 
@@ -13,7 +14,7 @@ internal sealed class RestartWatch(string server)
 
     private readonly Dictionary<string, int> _missing = [];
 
-    /// <summary>The server has stopped, or has paused for so long that it missed an answer.</summary>
+    /// <summary>The server has stopped. A late answer does not show that.</summary>
     public bool HasStopped { get; private set; }
 
     /// <summary>The server runs again, with what it was restarted for.</summary>
@@ -22,22 +23,22 @@ internal sealed class RestartWatch(string server)
     /// <summary>Takes the next answers. Returns what is not as expected, or null.</summary>
     /// <param name="answers">The answers of all servers.</param>
     /// <param name="isNew">The restarted server has what it was restarted for; null if unknown.</param>
-    public string? OnAnswers(IEnumerable<AskedServer> answers, bool? isNew)
+    public string? OnAnswers(IEnumerable<SurveyedServer> answers, bool? isNew)
     {
         foreach (var answer in answers)
         {
-            if (answer.Server == server)
+            if (answer.Name == server)
             {
                 IsDone = answer.Serves && isNew == true;
                 if (HasStopped && answer.Serves && isNew == false)
                     return $"{server} is back, but still with its old binary or configuration";
-                HasStopped |= !answer.Answers;
+                HasStopped |= !answer.Runs;
                 continue;
             }
 
-            _missing[answer.Server] = answer.Answers ? 0 : _missing.GetValueOrDefault(answer.Server) + 1;
-            if (_missing[answer.Server] >= MaxMissing)
-                return $"another server, {answer.Server}, is down: {answer.Why}";
+            _missing[answer.Name] = answer.Answers ? 0 : _missing.GetValueOrDefault(answer.Name) + 1;
+            if (_missing[answer.Name] >= MaxMissing)
+                return $"another server, {answer.Name}, {(answer.Runs ? "does not answer" : "is down")}: {answer.Why}";
         }
 
         return null;

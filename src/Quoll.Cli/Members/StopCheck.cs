@@ -19,7 +19,7 @@ internal sealed record StopCheck(bool CanStop, IReadOnlyList<long> InSync, IRead
         var config = await requests.ReadConfigAsync(id);
         var members = await requests.States.FindAsync(config);
         var lags = await requests.States.LagsAsync(
-            OthersOf(id, config).Where(members.ContainsKey).Select(voter => members[voter].Asked.Server));
+            OthersOf(id, config).Where(members.ContainsKey).Select(voter => members[voter].Name));
         var check = Of(id, config, members, lags);
         string[] warnings = check.CanStop && RoomShortage.Of(id, config, members)?.Finding is { } shortage
             ? [$"{shortage.What} {shortage.Advice}"]
@@ -62,11 +62,11 @@ internal sealed record StopCheck(bool CanStop, IReadOnlyList<long> InSync, IRead
         string? ProblemOf(long voter) => members.GetValueOrDefault(voter) switch
         {
             null => "it is not serving at any address in --server",
-            { Asked.Role: ServerRole.Observer } => "it is still an observer",
+            { Role: ServerRole.Observer } => "it is still an observer",
 
             // A follower applies transactions for a while after its disk has stopped taking them.
-            { Answer.Fault: { } fault } => $"it {fault.Summary}",
-            var server => lags.GetValueOrDefault(server.Asked.Server),
+            { Fault: { } fault } => $"it {fault.Summary}",
+            var server => lags.GetValueOrDefault(server.Name),
         };
     }
 

@@ -1,4 +1,3 @@
-using Quoll.Cli.Members;
 using Quoll.Cli.Shell;
 using Quoll.Client;
 using Quoll.Server.Config;
@@ -21,7 +20,7 @@ internal static class TrialData
     {
         if (!Directory.Exists(Root))
             return null;
-        var servers = await new MemberStates(invocation).AskAsync(StatusCommands.Servers(invocation));
+        var servers = await ShellSurvey.AskAsync(invocation, invocation.Servers);
         if (!servers.Any(server => server.Serves))
             return null;
         try

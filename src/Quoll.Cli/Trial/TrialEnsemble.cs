@@ -1,8 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Quoll.Cli.Shell;
 using Quoll.Server.Config;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Trial;
 
@@ -91,12 +93,11 @@ internal sealed class TrialEnsemble(TrialPlan plan)
     {
         try
         {
-            AskedServer[] answers;
+            SurveyedServer[] answers;
             do
             {
                 await Task.Delay(AsksEvery, stop);
-                answers = await Task.WhenAll(
-                    plan.Ids.Select(id => AskedServer.AskAsync(plan.AddressOf(id), null, stop)));
+                answers = await ShellSurvey.AskAsync(new FourLetterWord(Tls: null), plan.Ids.Select(plan.AddressOf), stop);
             }
             while (!answers.All(answer => answer.HasOthers));
 
@@ -115,7 +116,7 @@ internal sealed class TrialEnsemble(TrialPlan plan)
         }
     }
 
-    private string Describe(TrialServer server, AskedServer answer) =>
+    private string Describe(TrialServer server, SurveyedServer answer) =>
         $"  server {server.Id}: {answer.Mode}, process {server.ProcessId}{_consoles[server.Id]}";
 
     // A server runs without its console if another program has the port. Call this before the server opens it.

@@ -30,7 +30,8 @@ internal sealed class BackupReader(IBackupStore store, TimeProvider clock, Actio
             _ => newest,
         };
         var replay = await ReplayAsync(list, last, point, stop);
-        return replay.Result with { Newest = newest.Last > last.Last ? newest.Last : last.Last, Server = last.Server };
+        var known = newest.Last > last.Last ? newest.Last : last.Last;
+        return replay.Result with { Newest = known, Server = last.Server, ElectionPorts = newest.ElectionPorts };
     }
 
     /// <summary>Reads the logs of the backups that end at or after a zxid. Returns the spans without a gap.</summary>

@@ -26,6 +26,9 @@ internal sealed record BackupRun
     /// <summary>The server that confirmed the changes; null if it was stopped.</summary>
     public string? Server { get; init; }
 
+    /// <summary>The members' election ports, if they are known. A snapshot of restored data lists no members.</summary>
+    public IReadOnlyList<string>? ElectionPorts { get; init; }
+
     /// <summary>The description of the last backup with files that this one continues; null if this one begins a history.</summary>
     public string? Previous { get; init; }
 
@@ -91,6 +94,7 @@ internal sealed record BackupRun
     {
         Time = Time,
         Server = Server,
+        ElectionPorts = ElectionPorts,
         Previous = previous.Files.Any() ? previous.File : previous.Previous ?? previous.File,
         Snapshot = null,
         Log = null,

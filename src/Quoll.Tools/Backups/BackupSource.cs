@@ -1,3 +1,4 @@
+using Quoll.Core.Quorum;
 using Quoll.Protocol;
 using Quoll.Server.Config;
 using Quoll.Server.Files;
@@ -24,6 +25,9 @@ internal sealed record BackupSource(string Snapshots, string Logs)
 
     /// <summary>The server's address.</summary>
     public string? Server { get; init; }
+
+    /// <summary>The election ports of its ensemble, as host:port; null if its configuration is not at hand.</summary>
+    public IReadOnlyList<string>? ElectionPorts { get; init; }
 
     /// <summary>The directory that the configuration calls <c>dataDir</c>.</summary>
     public string DataDir => Path.GetFileName(Snapshots) == DataFiles.Version ? Path.GetDirectoryName(Snapshots)! : Snapshots;
@@ -53,6 +57,9 @@ internal sealed record BackupSource(string Snapshots, string Logs)
     /// <summary>The files of this process's server, which remembers the snapshots that it has checked.</summary>
     public static BackupSource Of(DataDirectory directory) =>
         new(directory.Snapshots, directory.Logs) { Usable = directory.Usable };
+
+    public static string[] ElectionPortsOf(EnsembleConfig? ensemble) =>
+        [.. (ensemble?.Members.Values ?? []).Select(member => member.Addresses[0].ForElections)];
 
     public static DateTimeOffset WrittenAt(UsableSnapshot snapshot) => new(File.GetLastWriteTimeUtc(snapshot.Path));
 

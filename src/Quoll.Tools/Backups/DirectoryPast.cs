@@ -149,7 +149,8 @@ internal static class DirectoryPast
                 $"Cannot determine the state at {point}: {source.Logs} lacks the changes after {last}.");
         if (!replay.IsComplete && point.Zxid is not null)
             throw new InvalidDataException($"{source.Logs} ends at {last}, before {point}.");
-        return replay.Result with { Newest = logs is [.., var (newest, _)] && newest > last ? newest : last, Server = source.Server };
+        var known = logs is [.., var (newest, _)] && newest > last ? newest : last;
+        return replay.Result with { Newest = known, Server = source.Server, ElectionPorts = source.ElectionPorts };
 
         // Only the digest of the next transaction shows whether an epoch had more changes than the log has.
         bool EndsTooEarly(Zxid? next) => next is not null && next != last.Next && replay.Result.DigestMismatch is null

@@ -18,6 +18,9 @@ internal sealed record RestoredState(RecoveredState State, DateTimeOffset Time, 
 
     /// <summary>The server from which the data came; null if it is not known.</summary>
     public string? Server { get; init; }
+
+    /// <inheritdoc cref="BackupSource.ElectionPorts"/>
+    public IReadOnlyList<string>? ElectionPorts { get; init; }
 }
 
 /// <summary>Builds the state at a point from a snapshot and the transactions after it.</summary>

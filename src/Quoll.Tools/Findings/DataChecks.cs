@@ -41,7 +41,7 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
     public List<Finding> Run(DataDepth depth, CancellationToken stop)
     {
         if (checks.ReplacesHistory)
-            return [Finding.Warn(
+            return [Finding.Warn("data-unchecked",
                 "The data was not checked: a pending quoll rejoin or restore replaces it at the next start.", "")];
         try
         {
@@ -62,13 +62,13 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
         var caveat = isInUse
             ? "A server is running, so a file that it is still writing can look incomplete. Run the check again."
             : "";
-        List<Finding> findings = [.. report.Remarks.Select(text => Finding.Warn(
+        List<Finding> findings = [.. report.Remarks.Select(text => Finding.Warn("start-warning",
             $"A simulated start, which changed no files, reported: {text}", caveat))];
         if (state.MissingLog is { } missing)
-            findings.Add(Finding.Warn(missing, "If started now, the server would copy all data from a leader first."));
+            findings.Add(Finding.Warn("missing-log", missing, "If started now, the server would copy all data from a leader first."));
         if (state.MissingWrite is { } write)
         {
-            findings.Add(Finding.Warn(
+            findings.Add(Finding.Warn("missing-writes",
                 $"The files lack confirmed writes up to {write}: they are damaged, or were replaced by older ones.",
                 state.Floor is null ? Recover : $"The server starts. {MissingWritesText.Advice(config)}."));
         }
@@ -105,7 +105,7 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
             throw checks.Unusable("No space left for the first snapshot");
         if (state is { IsLost: true, Members: not null })
         {
-            return Finding.Warn(
+            return Finding.Warn("lost-data",
                 $"{_files.Snapshots} has an ensemble configuration but no data, so the server assumes that its disk "
                 + "was lost. It does not vote until a leader has sent it all data.",
                 "To begin a new ensemble instead, stop the server and delete "
@@ -116,7 +116,7 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
             return Finding.Ok($"{_files.Snapshots} has no data yet");
 
         // A member would copy the data from its leader. A standalone server would serve an empty tree.
-        return new Finding(
+        return new Finding("empty-data",
             config.Quorum.HasOthers || IsRunningServerEmpty ? Weight.Warning : Weight.Fault,
             $"{_files.Snapshots} has no data: the server running at the configured client port "
             + "keeps its data elsewhere.",
@@ -127,13 +127,13 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
     {
         if (!state.EndsWithRightDigest)
         {
-            return Finding.Fault(
+            return Finding.Fault("wrong-digest",
                 $"The digest at {state.LastZxid} does not match the znodes: changes are missing or wrong.",
                 $"Check the other servers, too, and do not migrate from these files. {Recover}");
         }
 
         return state.Database.DigestsCompared == 0
-            ? Finding.Warn(
+            ? Finding.Warn("no-digest",
                 "The newest state was not checked against a digest: the files have none, or digests are disabled.", "")
             : Finding.Ok($"The digest at {state.LastZxid} matches the znodes");
     }
@@ -145,7 +145,7 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
             + $"the limit for the tree here is {limit / Megabyte} MB";
         return size < limit * TreeWatch.WarnsAt && !state.Database.IsOversized
             ? Finding.Ok(what)
-            : Finding.Warn($"{what}.", "Give the server more memory; see docs/operate/memory.md.");
+            : Finding.Warn("little-memory", $"{what}.", "Give the server more memory; see docs/operate/memory.md.");
     }
 
     private static IEnumerable<Finding> CheckAcls(DataTree tree)
@@ -161,7 +161,7 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
         if (open.Count == 0)
             yield break;
         var paths = open.Take(MaxNamed).Select(node => Encoding.UTF8.GetString(tree.PathOf(node)));
-        yield return Finding.Warn(
+        yield return Finding.Warn("open-znodes",
             $"{Plural.Of(open.Count, "znode")} can be changed by anybody despite having a "
             + $"parent with a restricted ACL{(open.Count > MaxNamed ? ", such as" : ":")} {string.Join(", ", paths)}.",
             "A parent's ACL does not protect its children. Restrict the children's ACLs with quoll setAcl -R, and set "
@@ -179,7 +179,7 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
         }
         catch (FileNotFoundException e)
         {
-            return [Finding.Warn(
+            return [Finding.Warn("history-unchecked",
                 $"The older snapshots and logs were not checked: {e.FileName} was purged during the check.",
                 "Run the check again.")];
         }
@@ -187,7 +187,7 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
         {
             const string Effect =
                 "The server can start without these files, but quoll history and quoll restore need them.";
-            return [Finding.Fault($"The older transaction logs cannot be replayed: {e.Message}", Effect)];
+            return [Finding.Fault("history-unusable", $"The older transaction logs cannot be replayed: {e.Message}", Effect)];
         }
     }
 
@@ -201,12 +201,12 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
             + $"from {BackupPoint.TextOf(span.Began)} to {BackupPoint.TextOf(span.Ended)}: {digests}";
         return span.DigestMismatches == 0
             ? Finding.Ok(what)
-            : Finding.Warn($"{what}.",
+            : Finding.Warn("old-digest", $"{what}.",
                 "A single mismatch can be harmless: an Apache leader sometimes logs a wrong digest. Many mismatches "
                 + "mean that the servers' data differs.");
     }
 
-    private static Finding DescribeGap(ReplayedSpan before, ReplayedSpan after) => Finding.Warn(
+    private static Finding DescribeGap(ReplayedSpan before, ReplayedSpan after) => Finding.Warn("log-gap",
         $"The log has a gap between {before.Last} and the zxid of {Path.GetFileName(after.Snapshot)}.",
         "That is normal if a leader sent this snapshot. Otherwise a log file was lost. "
         + "The server does not need that file to start.");

@@ -16,22 +16,29 @@ internal enum Weight
 }
 
 /// <summary>A result of a check. <c>quoll doctor</c> and the console show it.</summary>
+/// <param name="Code">Names the kind of finding for programs, because the texts may change.</param>
 /// <param name="Weight">How much it matters.</param>
 /// <param name="What">What was found.</param>
 /// <param name="Advice">What the operator can do; empty if nothing is wrong.</param>
-internal sealed record Finding(Weight Weight, string What, string Advice)
+internal sealed record Finding(string Code, Weight Weight, string What, string Advice)
 {
-    /// <summary>The check could not run. Not public, so that it stays out of the JSON.</summary>
-    internal bool IsSkipped { get; private init; }
+    public const string NotChecked = "not-checked";
 
-    public static Finding Ok(string what) => new(Weight.Good, what, "");
+    /// <summary>Servers of 0.2.2185 and older send no code.</summary>
+    [JsonConstructor]
+    public Finding(Weight weight, string what, string advice, string code = "")
+        : this(code, weight, what, advice)
+    {
+    }
+
+    public static Finding Ok(string what) => new("ok", Weight.Good, what, "");
 
     /// <summary>A finding that is no reason for a warning, but means that the view is partial.</summary>
-    public static Finding Skipped(string what) => Ok($"Not checked: {what}") with { IsSkipped = true };
+    public static Finding Skipped(string what) => new(NotChecked, Weight.Good, $"Not checked: {what}", "");
 
-    public static Finding Warn(string what, string advice) => new(Weight.Warning, what, advice);
+    public static Finding Warn(string code, string what, string advice) => new(code, Weight.Warning, what, advice);
 
-    public static Finding Fault(string what, string advice) => new(Weight.Fault, what, advice);
+    public static Finding Fault(string code, string what, string advice) => new(code, Weight.Fault, what, advice);
 
     public override string ToString() => Weight switch
     {

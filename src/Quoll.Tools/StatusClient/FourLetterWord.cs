@@ -4,82 +4,64 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Quoll.Protocol;
 
 namespace Quoll.Tools.StatusClient;
 
 /// <summary>A server's answer to a four-letter word; or null, and why there is none.</summary>
-internal readonly record struct WordAnswer(string? Text, string Why)
+internal readonly record struct WordAnswer(Contact Contact, string? Text, string Why)
 {
-    /// <summary>The two sides have no TLS in common, or one has refused the other's certificate.</summary>
-    public bool HandshakeFailed { get; init; }
-
-    /// <summary>After such a failure: says that the server's certificate has expired, or is not valid yet.</summary>
+    /// <summary>After a failed handshake: says that the server's certificate has expired, or is not valid yet.</summary>
     public string? Invalidity { get; init; }
+
+    /// <summary>The TLS handshake was completed.</summary>
+    public bool WasSecured { get; init; }
 }
 
-/// <summary>Sends a four-letter word to a server.</summary>
-internal static class FourLetterWord
+/// <summary>Sends four-letter words to servers, which are given as host:port.</summary>
+/// <param name="Tls">The options for TLS; null to connect without it.</param>
+internal sealed record FourLetterWord(Func<SslClientAuthenticationOptions>? Tls)
 {
-    /// <summary>The reason if the server has closed the connection before it had read all bytes.</summary>
-    public const string Reset = "it has reset the connection";
-
-    public const string TimedOut = "timed out after 2 s";
+    /// <summary>This is short, because each dead machine delays a survey by it.</summary>
+    public static readonly TimeSpan DefaultLimit = TimeSpan.FromSeconds(2);
 
     private const int Max = 128 << 20;
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Returns the server's answer; null and the reason if it does not answer within two seconds.</summary>
-    /// <param name="server">The server, as host:port.</param>
-    /// <param name="word">The four-letter word.</param>
-    /// <param name="tls">The options for TLS; null to connect without it.</param>
-    /// <param name="stop">Cancels the request.</param>
-    /// <param name="dialer">The dialer of a survey; null for a single request.</param>
-    public static Task<WordAnswer> AskAsync(
-        string server, string word, Func<SslClientAuthenticationOptions>? tls, CancellationToken stop,
-        OrderedDialer? dialer = null) =>
-        AskAsync(late => OpenAsync(dialer ?? new OrderedDialer(), server, tls, late), word, stop);
+    /// <summary>The time for the connection and the answer.</summary>
+    public TimeSpan Limit { get; init; } = DefaultLimit;
 
-    /// <summary>The same, for a caller that opens the connection itself.</summary>
-    public static async Task<WordAnswer> AskAsync(
-        Func<CancellationToken, Task<Stream>> open, string word, CancellationToken stop)
+    /// <summary>A session that proves the caller's identities must connect through this, like the words.</summary>
+    public OrderedDialer Dialer { get; init; } = new();
+
+    /// <summary>Returns why the caller refuses the server after the handshake; null if it accepts the server.</summary>
+    public Func<CancellationToken, Task<string?>>? AfterHandshake { get; init; }
+
+    public async Task<WordAnswer> AskAsync(string server, string word, CancellationToken stop)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        end.CancelAfter(Timeout);
+        end.CancelAfter(Limit);
+        var (isConnected, isSecured, invalidity) = (false, false, default(string));
         try
         {
-            await using var stream = await open(end.Token);
-            await stream.WriteAsync(Encoding.ASCII.GetBytes(word), end.Token);
-            var (answer, buffer) = (new MemoryStream(), new byte[4096]);
-            while (answer.Length < Max && await stream.ReadAsync(buffer, end.Token) is > 0 and var count)
-                answer.Write(buffer, 0, count);
-            return answer.Length < Max
-                ? new(Encoding.UTF8.GetString(answer.ToArray()), "")
-                : new(null, $"its reply reached the size limit of {Max >> 20} MB");
-        }
-        catch (IOException e) when (
-            e.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionReset })
-        {
-            return new(null, Reset);
+            await using var plain = await ConnectAsync(server, end.Token);
+            isConnected = true;
+            await using var stream = await SecureAsync(plain, server, seen => invalidity = seen, end.Token);
+            (isSecured, invalidity) = (Tls is not null, null);
+            return AfterHandshake is not null && await AfterHandshake(end.Token) is { } refusal
+                ? new(Contact.Distrusted, null, refusal)
+                : await ExchangeAsync(stream, word, end.Token) with { WasSecured = isSecured };
         }
         catch (Exception e) when (
             e is SocketException or IOException or AuthenticationException
             || (e is OperationCanceledException && !stop.IsCancellationRequested))
         {
-            return e switch
-            {
-                AuthenticationException => new(null, e.GetBaseException().Message)
-                {
-                    HandshakeFailed = true,
-                    Invalidity = e.Data[nameof(WordAnswer.Invalidity)] as string,
-                },
-                OperationCanceledException => new(null, TimedOut),
-                _ => new(null, e.Message),
-            };
+            var (contact, why) = Explain(e, isConnected);
+            return new(contact, null, why) { Invalidity = invalidity, WasSecured = isSecured };
         }
     }
 
     /// <summary>True if the port answers a TLS handshake with a certificate. The handshake is then aborted.</summary>
-    public static async Task<bool> SpeaksTlsAsync(string server, CancellationToken stop)
+    public async Task<bool> SpeaksTlsAsync(string server, CancellationToken stop)
     {
         var hasCertificate = false;
         var options = new SslClientAuthenticationOptions
@@ -103,31 +85,61 @@ internal static class FourLetterWord
                 return null!;
             },
         };
-        await AskAsync(server, "srvr", () => options, stop);
+        await (this with { Tls = () => options }).AskAsync(server, "srvr", stop);
         return hasCertificate;
     }
 
-    /// <summary>Connects to a server, given as host:port.</summary>
-    public static async Task<Stream> OpenAsync(
-        OrderedDialer dialer, string server, Func<SslClientAuthenticationOptions>? tls, CancellationToken stop)
+    /// <summary>Connects to a server, for a caller that reads a long answer itself.</summary>
+    public async Task<Stream> OpenAsync(string server, CancellationToken stop) =>
+        await SecureAsync(await ConnectAsync(server, stop), server, _ => { }, stop);
+
+    private static string HostOf(string server) => server[..server.LastIndexOf(':')].Trim('[', ']');
+
+    private static async Task<WordAnswer> ExchangeAsync(Stream stream, string word, CancellationToken stop)
     {
-        var colon = server.LastIndexOf(':');
-        var host = server[..colon].Trim('[', ']');
-        var port = int.Parse(server[(colon + 1)..], CultureInfo.InvariantCulture);
-        var plain = await dialer.ConnectAsync(host, port, stop);
-        if (tls is null)
+        await stream.WriteAsync(Encoding.ASCII.GetBytes(word), stop);
+        var (answer, buffer) = (new MemoryStream(), new byte[4096]);
+        while (answer.Length < Max && await stream.ReadAsync(buffer, stop) is > 0 and var count)
+            answer.Write(buffer, 0, count);
+        return answer.Length switch
+        {
+            0 => new(Contact.Closed, null, stream is SslStream
+                ? "it closes the connection, and may have refused this client's certificate"
+                : "it closes the connection; its port may need TLS (--client-configuration)"),
+            < Max => new(Contact.Answered, Encoding.UTF8.GetString(answer.ToArray()), ""),
+            _ => new(Contact.Late, null, $"its reply reached the size limit of {Max >> 20} MB"),
+        };
+    }
+
+    private (Contact, string Why) Explain(Exception e, bool isConnected) => e switch
+    {
+        OperationCanceledException => isConnected
+            ? (Contact.Late, $"it accepted the connection, but timed out after {Limit.TotalSeconds:0.###} s")
+            : (Contact.Unreached, $"the connection timed out after {Limit.TotalSeconds:0.###} s"),
+        _ when !isConnected => (Contact.Refused, e.Message),
+        _ when TlsAlert.In(e) is { } alert =>
+            (Contact.Rejected, $"it has refused this client's certificate or TLS settings ({alert})"),
+        AuthenticationException => (Contact.Distrusted, e.GetBaseException().Message),
+        _ => (Contact.Reset, e.InnerException is SocketException ? "it has reset the connection" : e.Message),
+    };
+
+    private ValueTask<Stream> ConnectAsync(string server, CancellationToken stop) => Dialer.ConnectAsync(
+        HostOf(server), int.Parse(server[(server.LastIndexOf(':') + 1)..], CultureInfo.InvariantCulture), stop);
+
+    private async Task<Stream> SecureAsync(Stream plain, string server, Action<string?> onCheck, CancellationToken stop)
+    {
+        if (Tls is null)
             return plain;
         var stream = new SslStream(plain);
-        string? invalidity = null;
         try
         {
-            var options = tls();
-            options.TargetHost = host;
+            var options = Tls();
+            options.TargetHost = HostOf(server);
             if (options.RemoteCertificateValidationCallback is { } validate)
             {
                 options.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
                 {
-                    invalidity = InvalidityOf(certificate, DateTime.UtcNow);
+                    onCheck(InvalidityOf(certificate, DateTime.UtcNow));
                     return validate(sender, certificate, chain, errors);
                 };
             }
@@ -135,9 +147,8 @@ internal static class FourLetterWord
             await stream.AuthenticateAsClientAsync(options, stop);
             return stream;
         }
-        catch (Exception e)
+        catch
         {
-            e.Data[nameof(WordAnswer.Invalidity)] = invalidity;
             await stream.DisposeAsync();
             throw;
         }

@@ -92,3 +92,6 @@ internal sealed class RecentNumbers
 
     private sealed record State(long At, double Count, double Sum, double? Average);
 }
+
+/// <summary>The sum of the times for which requests waited for one reason.</summary>
+internal sealed record WaitAnswer(string Reason, double Ms);

@@ -18,33 +18,32 @@ internal sealed class EnsembleSurvey(
     public async Task<EnsembleState> CompleteAsync(IEnumerable<SurveyedServer> given, CancellationToken stop)
     {
         var named = await Task.WhenAll(given.Select(IdentifyAsync));
-        var missing = ensemble.Members.Keys.Except(named.Select(server => server.Answer.Id).OfType<long>()).Order();
+        var missing = ensemble.Members.Keys.Except(named.Select(server => server.Id).OfType<long>()).Order();
         var found = (await Task.WhenAll(missing.Select(id => AskAsync(ensemble.Members[id], stop)))).ToList();
 
         // The caller may have named all members, the silent ones by addresses that their lines do not have.
         var areMembers = named.Length == ensemble.Members.Count
-            && named.Count(server => server.Answer.Id is null) == found.Count(IsSilent);
+            && named.Count(server => server.Id is null) == found.Count(IsSilent);
         if (areMembers)
             found.RemoveAll(IsSilent);
 
         SurveyedServer[] all = [.. named, .. found];
-        var leader = Array.Find(all, server => server.Answer.Role == ServerRole.Leader)?.Report;
-        if (all.Any(server => server.Answer.Serves))
+        var leader = Array.Find(all, server => server.Leads)?.Report;
+        if (all.Any(server => server.HasRole))
             all = [.. all.Select(server => IsSilent(server) ? SeenBy(leader, server) : server)];
-        var members = all.Select(server => server.Answer).Where(server => areMembers || server.Id is not null);
-        return new EnsembleState(all, members.Any(server => server.Serves) ? members : null, ensemble);
+        var members = all.Where(server => areMembers || server.Id is not null);
+        return new EnsembleState(all, members.Any(server => server.HasRole) ? members : null, ensemble);
     }
 
-    private static bool IsSilent(SurveyedServer server) => server.Answer.Role == ServerRole.Silent;
+    private static bool IsSilent(SurveyedServer server) => server.Role == ServerRole.Silent;
 
     private async Task<SurveyedServer> IdentifyAsync(SurveyedServer server)
     {
-        var answer = server.Answer;
-        foreach (var member in answer.Id is null ? ensemble.Members.Values : [])
+        foreach (var member in server.Id is null ? ensemble.Members.Values : [])
         {
             var address = routeTo(member).Addresses.Of(member);
-            if (address is not null && await ClientAddresses.AreSameAsync(address, answer.Name))
-                return server with { Answer = answer with { Id = member.Id } };
+            if (address is not null && await ClientAddresses.AreSameAsync(address, server.Name))
+                return server with { Id = member.Id };
         }
 
         return await identify(server);
@@ -57,14 +56,11 @@ internal sealed class EnsembleSurvey(
             return Unknown(member, route.Obstacle);
         var server = await route.Questions.AskAsync(address, stop);
         if (IsSilent(server) && !route.TrustsSilence)
-            server = server with { Answer = server.Answer with { IsAsked = false } };
+            server = server with { IsAsked = false };
         if (route.Addresses.IsGuess(member))
         {
             server = IsSilent(server)
-                ? server with
-                {
-                    Answer = server.Answer with { Why = $"{server.Answer.Why} (the client port had to be guessed)" },
-                }
+                ? server with { Why = $"{server.Why} (the client port had to be guessed)" }
                 : await identify(server);
             if (IsStranger(server, member))
                 return Unknown(member, $"a server of another ensemble answers at {address}");
@@ -75,42 +71,35 @@ internal sealed class EnsembleSurvey(
             server = await identify(server);
         }
 
-        return (server.Answer.Id ?? member.Id) == member.Id
-            ? server with { Answer = server.Answer with { Id = member.Id } }
-            : Unknown(member, $"server {server.Answer.Id} answers at {address} instead");
+        return (server.Id ?? member.Id) == member.Id
+            ? server with { Id = member.Id }
+            : Unknown(member, $"server {server.Id} answers at {address} instead");
     }
 
     // Two servers of a machine cannot have the same port for followers. Their own lines may say 0.0.0.0.
     private static bool IsStranger(SurveyedServer server, Member member) => server.Ensemble is { } own
         ? own.Members.GetValueOrDefault(member.Id)?.Addresses[0].QuorumPort != member.Addresses[0].QuorumPort
-        : server.Answer.Role == ServerRole.Standalone;
+        : server.Role == ServerRole.Standalone;
 
     private static SurveyedServer Unknown(Member member, string why) =>
-        new(new ServerAnswer($"server {member.Id}", member.Id, false, ServerRole.Silent, why) { IsAsked = false })
-        {
-            HasAddress = false,
-        };
+        new($"server {member.Id}", Contact.Refused, why) { Id = member.Id, IsAsked = false, HasAddress = false };
 
     // The leader knows all voters that are in sync, but not the observers of its followers.
     // Without its report, silence at a guessed port proves nothing.
     private SurveyedServer SeenBy(OwnReport? leader, SurveyedServer server)
     {
-        if (server.Answer is not { Id: { } id } answer)
+        if (server.Id is not { } id)
             return server;
         var isGuess = !server.IsNamed && routeTo(ensemble.Members[id]).Addresses.IsGuess(ensemble.Members[id]);
         if (leader is null)
-            return isGuess ? server with { Answer = answer with { IsAsked = false } } : server;
+            return isGuess ? server with { IsAsked = false } : server;
         var (votes, isInSync) = (ensemble.Voters.Contains(id), leader.Learners.Contains(id));
-        if (isInSync && (isGuess || !answer.IsAsked))
-            answer = answer with { IsAsked = false, Role = votes ? ServerRole.Follower : ServerRole.Observer };
-        else if (isInSync)
-            answer = answer with { Why = $"{answer.Why} (but the leader lists this server as in sync)" };
-        else if (votes && !answer.IsAsked)
-            answer = answer with
-            {
-                IsAsked = true,
-                Why = "it may be down, since the leader does not list it as synced",
-            };
-        return server with { Answer = answer };
+        if (isInSync && (isGuess || !server.IsAsked))
+            return server with { IsAsked = false, Role = votes ? ServerRole.Follower : ServerRole.Observer };
+        if (isInSync)
+            return server with { Why = $"{server.Why} (but the leader lists this server as in sync)" };
+        return votes && server is { IsAsked: false, Answers: false }
+            ? server with { IsAsked = true, Why = "it may be down, since the leader does not list it as synced" }
+            : server;
     }
 }

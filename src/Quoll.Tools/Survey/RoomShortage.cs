@@ -14,7 +14,7 @@ internal sealed record RoomShortage(long Id, long Connections, long Room, IReadO
     private const string ByKey = "maxCnxns";
     private const string ByMemory = "memory";
 
-    public Finding Finding => Finding.Warn(
+    public Finding Finding => Finding.Warn("no-room",
         $"Server {Id} has {Plural.Of(Connections, "connection")}, but the other servers that answer have room for "
         + $"only {Room} more (limited by {string.Join(" and ", Limits)}).",
         $"If server {Id} stops, the clients that do not fit can lose their sessions. "
@@ -29,17 +29,17 @@ internal sealed record RoomShortage(long Id, long Connections, long Room, IReadO
     /// <param name="members">The members that could be asked.</param>
     public static RoomShortage? Of(long id, EnsembleConfig config, IReadOnlyDictionary<long, SurveyedServer> members)
     {
-        if (members.GetValueOrDefault(id) is not { Answer: { Serves: true, Connections: > 0 and var count } } leaving)
+        if (members.GetValueOrDefault(id) is not { HasRole: true, Load.Connections: > 0 and var count } leaving)
             return null;
         var rooms = new List<(double Count, string Limit)>();
         foreach (var otherId in config.Members.Keys.Where(each => each != id))
         {
             var other = members.GetValueOrDefault(otherId);
-            if (other is { Answer.Serves: false })
+            if (other is { HasRole: false })
                 continue;
-            if (other?.Room is not { } report)
+            if (other?.Report?.Room is not { } report)
                 return null;
-            rooms.Add(RoomIn(report, count, leaving.Room));
+            rooms.Add(RoomIn(report, count, leaving.Report?.Room));
         }
 
         var room = rooms.Sum(each => each.Count);
@@ -52,9 +52,9 @@ internal sealed record RoomShortage(long Id, long Connections, long Room, IReadO
     public static RoomShortage? Worst(EnsembleConfig config, IEnumerable<SurveyedServer> servers)
     {
         // The caller may have named a server twice.
-        var members = servers.Where(server => server.Answer is { Id: not null, IsAsked: true })
-            .OrderByDescending(server => server.Answer.Serves).DistinctBy(server => server.Answer.Id)
-            .ToDictionary(server => server.Answer.Id!.Value);
+        var members = servers.Where(server => server is { Id: not null, IsAsked: true })
+            .OrderByDescending(server => server.HasRole).DistinctBy(server => server.Id)
+            .ToDictionary(server => server.Id!.Value);
         return config.Members.Keys.Order().Select(id => Of(id, config, members)).OfType<RoomShortage>()
             .MaxBy(shortage => shortage.Connections - shortage.Room);
     }

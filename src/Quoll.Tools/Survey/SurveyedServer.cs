@@ -1,102 +1,164 @@
-using System.Text.Json.Serialization;
+using System.Globalization;
 using Quoll.Core.Quorum;
+using Quoll.Server.Status;
 using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;
 
 namespace Quoll.Tools.Survey;
 
-/// <summary>A Quoll server's answer to <c>view self</c>, which it also gives without a quorum.</summary>
-/// <param name="Server">Its id, role and main numbers.</param>
-/// <param name="Members">Its ensemble configuration; null if it is standalone.</param>
-/// <param name="Learners">On the leader: the servers that are in sync with it.</param>
-/// <param name="Numbers">The numbers of <c>mntr</c>, with recent averages.</param>
-/// <param name="OfTree">Findings about znodes, which all members share.</param>
-/// <param name="Secret">Identifies its session secret.</param>
-/// <param name="BrokenLinks">Only the leader knows any.</param>
-/// <param name="Revoked">Identifies its list of revoked certificates.</param>
-/// <param name="Advice">Settings that the operator should add.</param>
-/// <param name="Room">Its limits for clients.</param>
-internal sealed record OwnReport(
-    ServerAnswer Server, string? Members, IReadOnlyList<long> Learners, IReadOnlyDictionary<string, double> Numbers,
-    IReadOnlyList<Finding> OfTree, SecretReport Secret, IReadOnlyList<BrokenLink> BrokenLinks, RevokedReport Revoked,
-    IReadOnlyList<Finding> Advice, RoomReport Room);
-
-/// <summary>A member's answer to <c>view member</c>, for all who may read the ensemble configuration.</summary>
-/// <param name="Id">Null if it is unknown.</param>
-/// <param name="Members">Its ensemble configuration.</param>
-/// <param name="Secret">Null if it is unknown.</param>
-/// <param name="BrokenLinks">Only the leader knows any.</param>
-/// <param name="Revoked">Null if it is unknown.</param>
-internal sealed record MemberReport(
-    long? Id, string Members, SecretReport? Secret, IReadOnlyList<BrokenLink> BrokenLinks, RevokedReport? Revoked);
-
-/// <summary>All that is known about one server.</summary>
-internal sealed record SurveyedServer(ServerAnswer Answer)
+/// <summary>All that is known about one server: its answer to <c>srvr</c>, and those to any further questions.</summary>
+/// <param name="Name">Its address as host:port, or its id if it has no known address.</param>
+/// <param name="Contact">How the question has ended.</param>
+/// <param name="Why">The reason for a missing answer; empty if there is one.</param>
+internal sealed record SurveyedServer(string Name, Contact Contact, string Why = "")
 {
-    /// <summary>Its answer to <c>srvr</c>.</summary>
-    public AskedServer Asked { get; init; } = AskedServer.Unreachable(Answer.Name, Answer.Why);
+    public long? Id { get; init; }
 
-    /// <summary>Null for Apache's server, and if the caller may not ask.</summary>
-    public OwnReport? Report { get; init; }
+    public ServerRole Role { get; init; } = ServerRole.Silent;
 
-    /// <summary>Its ensemble configuration, if it has reported that.</summary>
-    public EnsembleConfig? Ensemble { get; init; }
-
-    /// <summary>Null if the server has not reported it.</summary>
-    public SecretReport? Secret { get; init; }
-
-    /// <summary>Null if the server has not reported it.</summary>
-    public RevokedReport? Revoked { get; init; }
-
-    /// <summary>Null if the server has not reported it.</summary>
-    public RoomReport? Room { get; init; }
-
-    /// <summary>The links between its followers that it has reported as broken.</summary>
-    public IReadOnlyList<BrokenLink> BrokenLinks { get; init; } = [];
+    /// <summary>False if its silence says nothing about its state. The leader may still know its role.</summary>
+    public bool IsAsked { get; init; } = Contact is not (Contact.Closed or Contact.Rejected);
 
     /// <summary>False for a member of which only the id is known.</summary>
     public bool HasAddress { get; init; } = true;
+
+    /// <summary>The caller has named this server; the others were found.</summary>
+    public bool IsNamed { get; init; }
+
+    /// <summary>The lines of its answer to <c>srvr</c>.</summary>
+    public IReadOnlyList<string> Lines { get; private init; } = [];
+
+    /// <summary>The values in those lines, by their names.</summary>
+    public IReadOnlyDictionary<string, string> Fields { get; private init; } = new Dictionary<string, string>();
+
+    /// <inheritdoc cref="WordAnswer.Invalidity"/>
+    public string? Invalidity { get; private init; }
+
+    /// <summary>Null for Apache's server, and if the caller may not ask.</summary>
+    public OwnReport? Report { get; private init; }
+
+    /// <summary>Its ensemble configuration. Like the values below, it is null unless the server reports it.</summary>
+    public EnsembleConfig? Ensemble { get; init; }
+
+    public SecretReport? Secret { get; init; }
+
+    public RevokedReport? Revoked { get; init; }
 
     public MonitorNumbers? Numbers { get; init; }
 
     /// <summary>Why a server that answers has not reported its numbers.</summary>
     public string Refusal { get; init; } = "";
 
-    /// <summary>The caller has named this server; the others were found.</summary>
-    public bool IsNamed { get; init; }
+    /// <summary>The links between its followers that it has reported as broken.</summary>
+    public IReadOnlyList<BrokenLink> BrokenLinks { get; init; } = [];
 
-    public static SurveyedServer Of(OwnReport report) => new(report.Server)
+    /// <summary>The server has responded in time, if only by refusing the caller.</summary>
+    public bool Answers => Contact >= Contact.Rejected;
+
+    /// <summary>A program runs at the address. An action that needs a stopped server must ask for this.</summary>
+    public bool Runs => Contact >= Contact.Late;
+
+    /// <summary>The server accepts clients, although perhaps only read-only ones.</summary>
+    public bool Serves => Fields.ContainsKey("Mode");
+
+    /// <summary>The server is standalone, part of a quorum, or connected to one.</summary>
+    public bool HasRole => Role is not (ServerRole.None or ServerRole.Silent);
+
+    /// <summary>The server says that it has a role in an ensemble.</summary>
+    public bool HasOthers => Answers && HasRole && Role != ServerRole.Standalone;
+
+    public bool Leads => Role == ServerRole.Leader;
+
+    public bool IsReadOnly => Field("Mode") == "read-only";
+
+    /// <summary>
+    /// The server answers requests. A fault of its disk does not count, because it still serves reads. Disks tend to
+    /// fill together, and readiness probes would then take all servers from their clients.
+    /// </summary>
+    public bool IsReady => Serves && Fault != ServerFault.NoLease;
+
+    /// <summary>Why no quorum can rely on the server. The most serious fault comes first.</summary>
+    public IEnumerable<ServerFault> Faults => ServerFault.All.Where(fault =>
+        Numbers?[fault.Metric] > 0 || Lines.Any(line => line.StartsWith(fault.Line, StringComparison.Ordinal)));
+
+    public ServerFault? Fault => Faults.FirstOrDefault();
+
+    /// <summary>Why the server stays out of its ensemble; null unless its history conflicts with the leader's.</summary>
+    public string? Conflict => Fields.GetValueOrDefault(ConflictText.Field) ?? Report?.Conflict;
+
+    /// <summary>Only for output: the mode that it reports, or why it has none.</summary>
+    public string Mode =>
+        Lines is [var first, ..] ? Fields.GetValueOrDefault("Mode", first) : Answers ? Why : "no answer";
+
+    /// <summary>Such as 3.8.0-5a02a05 or 3.9.4-quoll-0.2.0; empty if it is unknown.</summary>
+    public string Version => Report?.Server.Version ?? Field("Zookeeper version").Split(',')[0];
+
+    /// <summary>Such as quoll-0.1.0, or 3.8.0 for Apache's server; empty if it is unknown.</summary>
+    public string Program => Version.Split('-', ' ') is var parts && IsQuoll ? $"quoll-{parts[2]}" : parts[0];
+
+    public bool IsQuoll => Version.Split('-') is [_, "quoll", _, ..];
+
+    /// <summary>The zxid of the server's last change.</summary>
+    public long? Zxid => Hex(Field("Zxid")) ?? Hex(Report?.Server.Zxid);
+
+    /// <summary>The last change in the server's log; <see cref="Zxid"/> unless the server reports less.</summary>
+    public long? Logged => Hex(Field("Logged")) ?? Zxid;
+
+    /// <summary>The number of packets that it had received when it answered <c>srvr</c>.</summary>
+    public long? Received => long.TryParse(Field("Received"), CultureInfo.InvariantCulture, out var count) ? count : null;
+
+    /// <summary>Its load and size, from the most exact answer that it has given.</summary>
+    public ServerAnswer Load => Report?.Server ?? ServerAnswer.FromWords(this);
+
+    public static SurveyedServer Of(string name, WordAnswer answer) => answer.Text is { } text
+        ? Parse(name, text)
+        : new(name, answer.Contact, answer.Why) { Invalidity = answer.Invalidity };
+
+    /// <summary>Reads an answer to <c>srvr</c>, which every server allows.</summary>
+    public static SurveyedServer Parse(string name, string text)
     {
-        Report = report,
-        Room = report.Room,
-        BrokenLinks = report.BrokenLinks,
-        Secret = report.Secret,
-        Revoked = report.Revoked,
-        Ensemble = report.Members is { } text ? EnsembleConfig.Parse(text) : null,
-        Numbers = new MonitorNumbers(report.Numbers.Select(each => (each.Key, each.Value))),
-    };
+        var lines = text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        var fields = new Dictionary<string, string>();
+        foreach (var parts in lines.Select(line => line.Split(": ", 2)).Where(parts => parts is [not "", _]))
+            fields[parts[0]] = parts[1];
+        var role = ParseRole(fields.GetValueOrDefault("Mode"));
+        return new(name, Contact.Answered) { Lines = lines, Fields = fields, Role = role };
+    }
+
+    /// <summary>The role of a server that reports this mode.</summary>
+    public static ServerRole ParseRole(string? mode) => mode is "leader" or "follower" or "observer" or "standalone"
+        ? Enum.Parse<ServerRole>(mode, ignoreCase: true)
+        : ServerRole.None;
 
     /// <summary>The links as the leader among these servers has reported them.</summary>
     public static VoterLinks LinksOf(IEnumerable<SurveyedServer> servers) =>
-        servers.FirstOrDefault(server => server.Answer.Role == ServerRole.Leader) is { } leader
-            ? new(leader.Answer.Id, leader.BrokenLinks)
-            : VoterLinks.Unknown;
+        servers.FirstOrDefault(each => each.Leads) is { } leader ? new(leader.Id, leader.BrokenLinks) : VoterLinks.Unknown;
+
+    public string Field(string name) => Fields.GetValueOrDefault(name, "");
+
+    public SurveyedServer With(OwnReport report) => this with
+    {
+        Id = report.Server.Id,
+        Role = report.Server.Role,
+        Report = report,
+        Ensemble = report.Members is { } text ? EnsembleConfig.Parse(text) : null,
+        BrokenLinks = report.BrokenLinks,
+        Secret = report.Secret,
+        Revoked = report.Revoked,
+        Numbers = new MonitorNumbers(report.Numbers.Select(each => (each.Key, each.Value))),
+    };
 
     public SurveyedServer With(MemberReport? report) => report is null
         ? this
         : this with
         {
-            Answer = Answer with { Id = report.Id },
+            Id = report.Id,
             Ensemble = EnsembleConfig.Parse(report.Members),
             BrokenLinks = report.BrokenLinks,
             Secret = report.Secret,
             Revoked = report.Revoked,
         };
-}
 
-[JsonSourceGenerationOptions(
-    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true,
-    RespectRequiredConstructorParameters = true)]
-[JsonSerializable(typeof(OwnReport))]
-[JsonSerializable(typeof(MemberReport))]
-internal sealed partial class SurveyJson : JsonSerializerContext;
+    private static long? Hex(string? text) => text is ['0', 'x', .. var hex]
+        && long.TryParse(hex, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var zxid) ? zxid : null;
+}

@@ -140,8 +140,8 @@ public sealed class ConsoleOverTlsTests : IAsyncDisposable
 
         async Task<double> FailedHandshakesAsync()
         {
-            var (text, _) = await FourLetterWord.AskAsync(
-                _site.Servers[1].Address, "mntr", _site.TlsOf("app"), default);
+            var words = new FourLetterWord(_site.TlsOf("app")) { Limit = PatientQuestions.Limit };
+            var (_, text, _) = await words.AskAsync(_site.Servers[1].Address, "mntr", default);
             return MonitorNumbers.Parse(text)!["zk_unsuccessful_handshake"]!.Value;
         }
     }
@@ -280,7 +280,7 @@ public sealed class ConsoleOverTlsTests : IAsyncDisposable
     }
 
     private static void AssertNoFinding(JsonElement overview) =>
-        Assert.DoesNotContain(overview.List("findings"), finding => !MachineLoad.Causes(finding.Text("text")));
+        Assert.DoesNotContain(overview.List("findings"), finding => !MachineLoad.Causes(finding.Text("code")));
 
     private static string[] OtherVersions() =>
     [

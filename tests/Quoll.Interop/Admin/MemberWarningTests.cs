@@ -61,7 +61,7 @@ public sealed class MemberWarningTests : IAsyncDisposable
         var tls = _site.Authority.Trusted(_site.Authority.Issue("CN=app", [], from: -90, to: 10));
 
         // This connection may still send a word.
-        await using var undecided = await FourLetterWord.OpenAsync(new(), _site.Servers[1].Address, tls, default);
+        await using var undecided = await new FourLetterWord(tls).OpenAsync(_site.Servers[1].Address, default);
         var overview = await _site.UntilAsync("overview", answer => answer.States() == Whole);
         Assert.DoesNotContain(Warning, Findings(overview), StringComparison.Ordinal);
 
@@ -82,7 +82,7 @@ public sealed class MemberWarningTests : IAsyncDisposable
         await _site.UntilAsync("overview", answer => answer.States() == Whole);
         Assert.All(_site.Servers, server => Assert.DoesNotContain("(maxClientCnxns)", server.WholeOutput));
 
-        await FourLetterWord.AskAsync(_site.Servers[1].Address, "srvr", tls: null, default);
+        await PatientQuestions.AskAsync(_site.Servers[1].Address, tls: null);
         await _site.UntilAsync("overview", answer => Findings(answer).Contains(" in all, the last 0 min ago."));
     }
 

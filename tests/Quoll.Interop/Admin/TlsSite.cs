@@ -76,7 +76,7 @@ internal sealed class TlsSite : IAsyncDisposable
         {
             await server.UntilPortsAreOpenAsync();
             var hasTls = (await File.ReadAllTextAsync(server.ConfigFile)).Contains("secureClientPort=");
-            return await AskedServer.AskAsync(server.Address, hasTls ? TlsOf("probe") : null, default);
+            return await PatientQuestions.AskAsync(server.Address, hasTls ? TlsOf("probe") : null);
         }));
         return answers.All(answer => answer.Serves);
     });

@@ -114,7 +114,7 @@ public sealed class ViewerRightsTests : IAsyncDisposable
     private async Task UntilOnlySecondRefusesAsync(string topic, string user, string why)
     {
         var answer = await _site.UntilAsync(
-            topic, each => each.List("unasked").Count == 1 && !each.Refusals().Contains(FourLetterWord.TimedOut), user);
+            topic, each => each.List("unasked").Count == 1 && !each.Refusals().Contains("timed out"), user);
         Assert.Matches($"^{_site.Servers[1].Address}: {why}", answer.Refusals());
     }
 }

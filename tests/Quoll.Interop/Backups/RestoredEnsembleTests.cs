@@ -5,6 +5,7 @@ using Quoll.Interop.Shell;
 using Quoll.Protocol;
 using Quoll.Tools.Backups;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Interop.Backups;
 
@@ -113,7 +114,7 @@ public sealed class RestoredEnsembleTests
     }
 
     private static async Task<long> ZxidOfAsync(ServerProcess server) =>
-        AskedServer.Parse(server.Address, await server.AskAsync("srvr")).Zxid!.Value;
+        SurveyedServer.Parse(server.Address, await server.AskAsync("srvr")).Zxid!.Value;
 
     private static async Task<Znode?> ReadAsync(ZooKeeperClient client, string path)
     {

@@ -3,6 +3,7 @@ using Quoll.Interop.Ensembles;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Interop.Disk;
 
@@ -99,8 +100,8 @@ public sealed class AheadNoteTests : IDisposable
         File.Delete(Fault);
     }
 
-    private static async Task<AskedServer> AskAsync(ServerProcess server) =>
-        AskedServer.Parse(server.Address, await server.AskAsync("srvr"));
+    private static async Task<SurveyedServer> AskAsync(ServerProcess server) =>
+        SurveyedServer.Parse(server.Address, await server.AskAsync("srvr"));
 
     private static string NoteOf(ServerProcess server) => Path.Combine(server.VersionDirectory, "quoll.ahead");
 

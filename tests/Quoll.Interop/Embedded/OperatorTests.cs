@@ -43,21 +43,15 @@ public sealed class OperatorTests
             quoll sync /
             quoll ls /orders
             quoll put /orders/config/Currency CHF
+            quoll status --all {PatientQuestions.Option}
+            quoll doctor {first.ConfigFile} {PatientQuestions.Option}
             quoll backup backups --data {first.ConfigFile}
             """);
         await Deadline.UntilAsync(
             Application.Patience, "the setting arrives", async () => await sample.CallAsync("/currency") == "CHF",
             () => sample.Output);
         Assert.Contains($"{path[1..]}]", printed, StringComparison.Ordinal);
-
-        // These commands give each server only 2 s to answer.
-        await Deadline.UntilAsync(Application.Patience, "status and doctor find no fault", async () =>
-        {
-            printed = await ensemble.RunAsAsync(
-                "admin", $"quoll status --all && quoll doctor {first.ConfigFile} || echo failed=$?");
-            return !printed.Contains("failed=", StringComparison.Ordinal)
-                && printed.Contains("Serving with a quorum, and can lose one more server.", StringComparison.Ordinal);
-        }, () => printed);
+        Assert.Contains("Serving with a quorum, and can lose one more server.", printed, StringComparison.Ordinal);
         using var handler = new SocketsHttpHandler { SslOptions = ensemble.OptionsOf("admin").Tls!() };
         using var http = new HttpClient(handler);
         var console = await http.GetStringAsync(new Uri($"https://{first.Place.Address}:{ensemble.ConsolePort}/"));

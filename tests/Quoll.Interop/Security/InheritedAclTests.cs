@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Quoll.Client;
 using Quoll.Interop.Admin;
 using Quoll.Interop.Backups;
@@ -55,11 +56,16 @@ public sealed class InheritedAclTests
         await ReloadAsync(server);
         await AssertSaysAsync(shell, "doctor", 1, "may change /apps.", "setAcl /apps world:anyone:r,");
         await shell.DoAsync("setAcl", "/apps", "world:anyone:r");
-        var report = string.Join('\n', await shell.DoAsync("doctor"));
-        Assert.Contains("ok       Not checked: whether /apps/a", report, Ordinal);
+        var findings = (await shell.DoAsync("doctor", "-o", "json", PatientQuestions.Option))
+            .Select(line => JsonElement.Parse(line))
+            .Select(finding => (Code: $"{finding.GetProperty("code")}", What: $"{finding.GetProperty("what")}")).ToList();
+        Assert.Contains(findings, each => each.What.StartsWith("Not checked: whether /apps/a", Ordinal));
+        Assert.All(findings, each => Assert.True(each.Code is "ok" or "not-checked" || MachineLoad.Causes(each.Code)));
 
         // A report with a warning has no summary.
-        Assert.True(report.Contains("not everything could be", Ordinal) || MachineLoad.Causes(report), report);
+        Assert.Equal(
+            !findings.Exists(each => MachineLoad.Causes(each.Code)),
+            findings.Exists(each => each.What.Contains("not everything could be", Ordinal)));
     }
 
     [Fact]

@@ -65,21 +65,11 @@ internal sealed class InitEnsemble : IAsyncDisposable
     }
 
     /// <summary>Runs the <c>quoll</c> commands that init has printed.</summary>
-    public async Task FollowAsync(string steps)
+    public Task FollowAsync(string steps)
     {
-        await RunAsync(Commands("export|quoll(?! doctor)"));
-
-        // Doctor rightly fails during an election, and if a server takes 2 s to answer.
-        var report = "";
-        await Deadline.UntilAsync(TimeSpan.FromMinutes(1), "doctor finds no fault", async () =>
-        {
-            report = await RunAsync($"{Commands("export|quoll doctor")} || echo failed");
-            return !report.EndsWith("failed", StringComparison.Ordinal);
-        }, () => report);
-
-        string Commands(string names) => Regex.Replace(
-            string.Join('\n', Regex.Matches(steps, $"(?m)^  ({names})( .*)?$")),
-            "QUOLL_SERVER=.*", $"QUOLL_SERVER={Addresses}");
+        var commands = string.Join('\n', Regex.Matches(steps, "(?m)^  (export|quoll) .*"))
+            .Replace("quoll doctor", $"quoll doctor {PatientQuestions.Option}", StringComparison.Ordinal);
+        return RunAsync(Regex.Replace(commands, "QUOLL_SERVER=.*", $"QUOLL_SERVER={Addresses}"));
     }
 
     /// <summary>Runs a shell script that must succeed, and returns its output.</summary>
@@ -100,7 +90,7 @@ internal sealed class InitEnsemble : IAsyncDisposable
         new() { ConnectionString = Addresses, Tls = ClientConfiguration.Read($"{FolderOf(client)}/client.cfg").Tls };
 
     public async Task<string?> ModeAsync(ServerProcess server) =>
-        (await AskedServer.AskAsync(server.Address, OptionsOf("admin").Tls, CancellationToken.None)).Mode;
+        (await PatientQuestions.AskAsync(server.Address, OptionsOf("admin").Tls)).Mode;
 
     /// <summary>Waits until all running servers serve.</summary>
     public Task<ServerProcess> LeaderAsync() => Deadline.PollAsync(TimeSpan.FromMinutes(1), "a leader", async () =>

@@ -104,14 +104,10 @@ public sealed class StolenKeyTests : IAsyncDisposable
     private Task<string> ReloadAsync(ServerProcess server, string negation = "") =>
         _ensemble.RunAsync($"{negation} quoll reload {server.ConfigFile} 2>&1");
 
-    // A timeout is no refusal.
     private async Task<bool> AdmitsAsync(ServerProcess server, string client)
     {
-        var answer = await Deadline.PollAsync(TimeSpan.FromMinutes(1), $"{client} is admitted or refused", async () =>
-        {
-            var asked = await AskedServer.AskAsync(server.Address, _ensemble.OptionsOf(client).Tls, default);
-            return asked.Why == FourLetterWord.TimedOut ? null : asked;
-        });
+        var answer = await PatientQuestions.AskAsync(server.Address, _ensemble.OptionsOf(client).Tls);
+        Assert.NotEqual(Contact.Late, answer.Contact);
         return answer.Serves;
     }
 }

@@ -8,7 +8,7 @@ using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Serve;
 
-/// <summary><c>serve --ensemble 3</c> with a patient leader, in a network whose default ports are free.</summary>
+/// <summary>The README's <c>serve --ensemble 3</c>, in a network whose default ports are free.</summary>
 public sealed class TrialTests : IDisposable
 {
     private const string Servers = "127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183";
@@ -180,9 +180,7 @@ public sealed class TrialTests : IDisposable
 
     private async Task<ClientProgram> StartAsync(Lan lan, params string[] options)
     {
-        string[] words =
-            ["serve", "--ensemble", "3", "--set", $"leaderTimeout={Timeouts.PatientLeaderTimeout}", .. options];
-        var command = lan.PlaceOf(1).Enter(new(ServerCommand.QuollProgram, words));
+        var command = lan.PlaceOf(1).Enter(new(ServerCommand.QuollProgram, ["serve", "--ensemble", "3", .. options]));
         command.WorkingDirectory = _files.Path;
         var trial = ClientProgram.Start(command);
         try

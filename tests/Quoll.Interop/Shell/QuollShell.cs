@@ -54,8 +54,13 @@ internal sealed class QuollShell(string address)
     /// <summary>Starts a command without waiting for its end.</summary>
     public ClientProgram Start(params string[] command) => Start(command, editor: "false");
 
+    private static bool IsTimeout(string word) => word.StartsWith("--timeout", StringComparison.Ordinal);
+
     private ClientProgram Start(string[] command, string editor)
     {
+        // These wait only 2 s for a server's state. The other commands wait 10 s, too.
+        if (command is ["status" or "doctor" or "health" or "top", ..] && !command.Any(IsTimeout))
+            command = [.. command, "--timeout=10s"];
         var start = new ProcessStartInfo("/bin/sh", ["-c", "exec \"$0\" \"$@\" 2>&1", ServerCommand.QuollProgram, .. command]);
         start.Environment["QUOLL_SERVER"] = address;
         start.Environment["EDITOR"] = editor;

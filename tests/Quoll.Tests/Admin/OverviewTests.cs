@@ -3,6 +3,7 @@ using Quoll.Admin.Shapes;
 using Quoll.Core.Quorum;
 using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Tests.Admin;
 
@@ -27,7 +28,7 @@ public class OverviewTests
     public void A_sentence_says_whether_the_ensemble_works(string roles, string expected)
     {
         var servers = roles.Split(' ').Select(role => Enum.Parse<ServerRole>(role, ignoreCase: true))
-            .Select((role, place) => new ServerAnswer($"zk{place + 1}:2181", place + 1, place == 0, role, ""))
+            .Select((role, place) => Tools.OwnReports.InRole($"zk{place + 1}:2181", place + 1, role))
             .ToList();
         var lines = string.Concat(servers.Select(server => $"server.{server.Id}=zk{server.Id}:2888:3888:participant\n"));
         var headline = Headline.Of(servers, EnsembleConfig.Parse(lines + "version=0"));
@@ -42,7 +43,7 @@ public class OverviewTests
     [InlineData("Disk: hangs", "acknowledges no writes, because its disk hangs")]
     public void A_server_without_a_lease_or_a_working_disk_is_not_called_healthy(string line, string trouble)
     {
-        var server = ServerAnswer.Of(AskedServer.Parse("zk1:2181", $"Mode: follower\n{line}\n"));
+        var server = SurveyedServer.Parse("zk1:2181", $"Mode: follower\n{line}\n");
 
         Assert.Equal(new Headline(Weight.Warning, $"zk1:2181 {trouble}."), Headline.Of([server], null));
     }
@@ -50,10 +51,10 @@ public class OverviewTests
     [Fact]
     public void Servers_that_cannot_be_asked_are_no_fault()
     {
-        ServerAnswer[] servers =
+        SurveyedServer[] servers =
         [
-            new("zk1:2181", 1, true, ServerRole.Leader, ""),
-            new("server 2", 2, false, ServerRole.Silent, "") { IsAsked = false },
+            Tools.OwnReports.InRole("zk1:2181", 1, ServerRole.Leader),
+            new("server 2", Contact.Refused) { Id = 2, IsAsked = false },
         ];
         var list = EnsembleConfig.Parse("server.1=zk1:2888:3888:participant\nserver.2=zk2:2888:3888:participant\nversion=0");
         Assert.Equal(
@@ -65,7 +66,7 @@ public class OverviewTests
     [Fact]
     public void A_server_alone_says_so()
     {
-        var headline = Headline.Of([new ServerAnswer("localhost:2181", null, true, ServerRole.Standalone, "")], null);
+        var headline = Headline.Of([SurveyedServer.Parse("localhost:2181", "Mode: standalone")], null);
         Assert.Equal("Serving as a single server, without fault tolerance.", headline.Text);
     }
 }

@@ -25,13 +25,13 @@ public class DoctorTests
         Assert.Empty(Judge("zk_open_file_descriptor_count\t145\nzk_max_file_descriptor_count\t-1"));
 
     [Theory]
-    [InlineData("zk_log_disk_full\t1", "fault    zk1:2181: its disk is full.")]
+    [InlineData("zk_log_disk_full\t1", "fault    zk1:2181 has a full disk.")]
     [InlineData(
-        "zk_lease_ended\t1", "fault    zk1:2181: it answers no requests, because it has lost contact with the quorum.")]
+        "zk_lease_ended\t1", "fault    zk1:2181 answers no requests, because it has lost contact with the quorum.")]
     [InlineData(
         "zk_slowest_learner_lag\t26000",
         "warning  zk1:2181: one of its followers or observers is 26000 ms behind, and serves stale data.")]
-    [InlineData("zk_log_disk_waits_ms\t7000", "fault    zk1:2181: its disk has not answered for 7000 ms.")]
+    [InlineData("zk_log_disk_waits_ms\t7000", "fault    zk1:2181 acknowledges no writes, because its disk hangs.")]
     [InlineData(
         "zk_digest_mismatches_count\t2",
         "warning  zk1:2181: its data did not match the leader's (digest mismatches: 2).")]
@@ -66,8 +66,8 @@ public class DoctorTests
         var answer = new ServerAnswer("zk1", null, false, ServerRole.Standalone, "");
         var numbers = new MonitorNumbers([($"zk_avg_{key}", 150.25)]);
         var server = isOwnReport
-            ? SurveyedServer.Of(Tools.OwnReports.Of(answer, numbers.All))
-            : new SurveyedServer(answer) { Numbers = numbers };
+            ? Tools.OwnReports.From(Tools.OwnReports.Of(answer, numbers.All))
+            : SurveyedServer.Parse("zk1", "Mode: standalone") with { Numbers = numbers };
 
         Assert.Equal($"zk1: {what}", Assert.Single(new EnsembleState([server]).Findings).Finding.What);
     }
@@ -136,9 +136,65 @@ public class DoctorTests
         Assert.StartsWith(advice, finding.Advice, StringComparison.Ordinal);
     }
 
-    private static SurveyedServer Member(int id, ServerRole role) =>
-        new(new ServerAnswer($"zk{id}", id, false, role, ""));
+    [Theory]
+    [InlineData("Mode: follower\nDisk: full")]
+    [InlineData("not currently serving requests\nDisk: full")]
+    public void A_full_disk_is_a_fault_also_if_the_server_reports_no_metrics(string srvr)
+    {
+        var (_, finding) = Assert.Single(new EnsembleState([SurveyedServer.Parse("zk1", srvr)]).Findings);
 
-    private static IEnumerable<Finding> Judge(string answer) =>
-        NumberRules.Judge("zk1:2181", MonitorNumbers.Parse(answer)!);
+        Assert.Equal(("full-disk", Weight.Fault), (finding.Code, finding.Weight));
+        Assert.StartsWith("Free some disk space.", finding.Advice, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_follower_that_is_no_member_is_a_warning()
+    {
+        var own = new ServerAnswer("zk1", 1, false, ServerRole.Leader, "");
+        var report = Tools.OwnReports.Of(own, new Dictionary<string, double>()) with
+        {
+            Members = "server.1=zk1:2888:3888\nserver.2=zk2:2888:3888",
+            Learners = [2, 3],
+        };
+
+        var (_, finding) = Assert.Single(new EnsembleState([Tools.OwnReports.From(report)]).Findings);
+
+        Assert.Equal(("no-member", Weight.Warning), (finding.Code, finding.Weight));
+        Assert.StartsWith("Server 3 follows zk1", finding.What, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("clientPort=8080", true)]
+    [InlineData("clientPort=2181 admin.serverPort=2181", true)]
+    [InlineData("clientPort=8080 admin.enableServer=false", false)]
+    [InlineData("clientPort=8080 clientPortAddress=127.0.0.2 admin.serverAddress=127.0.0.1", false)]
+    [InlineData("clientPort=2181", false)]
+    public void An_admin_port_that_is_also_a_client_port_is_a_fault(string lines, bool isFault)
+    {
+        var settings = lines.Split(' ').Select(line => line.Split('=')).Select(pair => KeyValuePair.Create(pair[0], pair[1]));
+        var config = new ConfigSource(null, [.. settings], _ => null).Read().Config!;
+
+        Assert.Equal(
+            isFault ? [("admin-port-taken", Weight.Fault)] : [],
+            SetupAdvice.OfKeys(config).Select(finding => (finding.Code, finding.Weight)));
+    }
+
+    [Fact]
+    public void The_alerts_have_the_same_limits()
+    {
+        var alerts = File.ReadAllText(Path.Combine(SourceRoot.Directory, "monitoring/alerts.yml"));
+
+        Assert.Contains($"outstanding_requests > {NumberRules.MaxOutstanding}\n", alerts, StringComparison.Ordinal);
+        Assert.Contains(
+            $"quoll_disk_free_bytes < {NumberRules.MinFreeSpace:0e0} unless ignoring(key) "
+            + $"disk_free_bytes >= {NumberRules.MinFreeShare} * disk_size_bytes", alerts, StringComparison.Ordinal);
+    }
+
+    private static SurveyedServer Member(int id, ServerRole role) => Tools.OwnReports.InRole($"zk{id}", id, role);
+
+    private static IEnumerable<Finding> Judge(string answer)
+    {
+        var server = SurveyedServer.Parse("zk1:2181", "Mode: standalone") with { Numbers = MonitorNumbers.Parse(answer) };
+        return new EnsembleState([server]).Findings.Select(each => each.Finding);
+    }
 }

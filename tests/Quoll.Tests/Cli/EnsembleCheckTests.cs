@@ -9,7 +9,7 @@ namespace Quoll.Tests.Cli;
 /// <summary>Whether an ensemble is whole, as its servers answer <c>srvr</c>, and where they are asked.</summary>
 public sealed class EnsembleCheckTests
 {
-    private static readonly AskedServer Leader = Server("a", "leader", 0x200000005);
+    private static readonly SurveyedServer Leader = Server("a", "leader", 0x200000005);
 
     [Fact]
     public void An_ensemble_is_whole_if_one_server_leads_and_the_others_serve() =>
@@ -34,7 +34,7 @@ public sealed class EnsembleCheckTests
     [Fact]
     public void A_silent_server_and_a_missing_leader_are_problems()
     {
-        var silent = AskedServer.Unreachable("b", "Connection refused");
+        var silent = new SurveyedServer("b", Contact.Refused, "Connection refused");
 
         Assert.Equal("b does not answer: Connection refused", EnsembleCheck.Problem([Leader, silent]));
         Assert.Equal("no server leads the ensemble", EnsembleCheck.Problem([Server("b", "follower", 1)]));
@@ -46,7 +46,7 @@ public sealed class EnsembleCheckTests
     [InlineData("observer", "a", null)]
     public void A_full_voter_prevents_only_the_restarts_of_others(string mode, string restarting, string? problem)
     {
-        AskedServer[] servers = [Leader, Server("b", $"{mode}\nDisk: full", 0x200000005)];
+        SurveyedServer[] servers = [Leader, Server("b", $"{mode}\nDisk: full", 0x200000005)];
 
         Assert.Equal(problem, FaultOfOthers(servers, restarting));
         Assert.Null(EnsembleCheck.Problem(servers));
@@ -59,7 +59,7 @@ public sealed class EnsembleCheckTests
     public void A_full_voter_prevents_no_restart_if_a_healthy_majority_remains(int voters, string? problem)
     {
         var healthy = Enumerable.Range(3, voters - 2).Select(id => Server($"{id}", "follower", 0x200000005));
-        AskedServer[] servers = [Leader, Server("b", "follower\nDisk: full", 0x200000005), .. healthy];
+        SurveyedServer[] servers = [Leader, Server("b", "follower\nDisk: full", 0x200000005), .. healthy];
 
         Assert.Equal(problem, FaultOfOthers(servers, "a"));
     }
@@ -87,20 +87,20 @@ public sealed class EnsembleCheckTests
     public void Weights_decide_whether_a_healthy_quorum_remains(int voters, string weights, string? problem)
     {
         var healthy = Enumerable.Range(3, voters - 2).Select(id => Server($"{id}", "follower", 0x200000005));
-        AskedServer[] servers = [Leader, Server("b", "follower\nDisk: full", 0x200000005), .. healthy];
+        SurveyedServer[] servers = [Leader, Server("b", "follower\nDisk: full", 0x200000005), .. healthy];
 
         Assert.Equal(problem, FaultOfOthers(servers, "a", weights));
     }
 
-    private static string? FaultOfOthers(AskedServer[] servers, string restarting, params string[] weights)
+    private static string? FaultOfOthers(SurveyedServer[] servers, string restarting, params string[] weights)
     {
         var members = servers.Index().ToDictionary(each => each.Index + 1L, each => each.Item);
         var lines = members.Select(each =>
             $"server.{each.Key}=zk{each.Key}:2888:3888{(each.Value.Role == ServerRole.Observer ? ":observer" : "")}");
         var list = EnsembleConfig.Parse(string.Join('\n', lines.Concat(weights)))!;
-        return EnsembleCheck.FaultOfOthers(list, members, VoterLinks.Unknown, restarting);
+        return EnsembleCheck.FaultOfOthers(list, members, restarting);
     }
 
-    private static AskedServer Server(string name, string mode, long zxid) => AskedServer.Parse(
+    private static SurveyedServer Server(string name, string mode, long zxid) => SurveyedServer.Parse(
         name, mode.Length == 0 ? "This ZooKeeper instance is not currently serving requests" : $"Zxid: 0x{zxid:x}\nMode: {mode}");
 }

@@ -2,6 +2,7 @@ using Quoll.Cli.Members;
 using Quoll.Cli.Shell;
 using Quoll.Core.Quorum;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Tests.Cli;
 
@@ -12,7 +13,7 @@ public sealed class EntryAdviceTests
     public void No_error_advises_a_client_port()
     {
         var unknown = Assert.Throws<UsageException>(
-            () => MemberStates.AddressOf(3, new Dictionary<long, AskedServer>()));
+            () => MemberStates.AddressOf(3, new Dictionary<long, SurveyedServer>()));
         var malformed = Assert.Throws<UsageException>(() => MemberExchange.NumberOf("zk5"));
 
         Assert.Contains("--server", unknown.Message);

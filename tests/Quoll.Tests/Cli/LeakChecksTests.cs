@@ -17,7 +17,7 @@ public sealed class LeakChecksTests
     {
         var lines = watches.Select((count, id) => $" /10.0.0.7:{id}[1](queued=0,sid=0x{id},rate=0,watches={count})");
 
-        var findings = LeakChecks.OfWatches(Server with { Watches = 5_000_000, Connections = 90 }, lines);
+        var findings = LeakChecks.OfWatches(With(watches: 5_000_000, connections: 90), lines);
 
         Assert.Equal(
             named.Select(id => $"zk1:2181: the client 10.0.0.7:{id} (session 0x{id}) has {watches[id]} watches."),
@@ -30,7 +30,7 @@ public sealed class LeakChecksTests
     [InlineData(300_000, 3, true)]
     public void Without_a_list_of_clients_the_sum_or_the_average_must_be_high(int watches, int connections, bool warns)
     {
-        var findings = LeakChecks.OfWatches(Server with { Watches = watches, Connections = connections }, null);
+        var findings = LeakChecks.OfWatches(With(watches, connections), null);
 
         Assert.Equal(warns ? 1 : 0, findings.Count(finding => finding.Weight == Weight.Warning));
     }
@@ -38,12 +38,15 @@ public sealed class LeakChecksTests
     [Fact]
     public void An_older_server_does_not_hide_what_a_newer_one_finds_in_the_tree()
     {
-        var finding = Finding.Warn("/tasks has too many children.", "");
+        var finding = Finding.Warn("many-children", "/tasks has too many children.", "");
         var state = new EnsembleState([Reporting(), Reporting(finding), Reporting(finding)]);
 
         Assert.Equal(finding, Assert.Single(state.Findings).Finding);
 
         static SurveyedServer Reporting(params Finding[] ofTree) =>
-            SurveyedServer.Of(Tools.OwnReports.Of(Server, new Dictionary<string, double>(), ofTree));
+            Tools.OwnReports.From(Tools.OwnReports.Of(Server, new Dictionary<string, double>(), ofTree));
     }
+
+    private static SurveyedServer With(int watches, int connections) => Tools.OwnReports.From(Tools.OwnReports.Of(
+        Server with { Watches = watches, Connections = connections }, new Dictionary<string, double>()));
 }

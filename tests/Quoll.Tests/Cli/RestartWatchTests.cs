@@ -1,6 +1,7 @@
 using Quoll.Cli.Members;
 using Quoll.Client;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Tests.Cli;
 
@@ -69,10 +70,19 @@ public sealed class RestartWatchTests
         Assert.Equal("another server, b, is down: refused", See(a: null, b: null));
     }
 
+    [Fact]
+    public void A_late_answer_is_not_taken_for_a_restart()
+    {
+        Assert.Null(_watch.OnAnswers([new("a", Contact.Late), Server("b", "leader")], isNew: null));
+
+        Assert.Null(See(a: "follower"));
+        Assert.False(_watch.HasStopped);
+    }
+
     private string? See(string? a, string? b = "leader", bool? isNew = false) =>
         _watch.OnAnswers([Server("a", a), Server("b", b)], isNew);
 
-    private static AskedServer Server(string name, string? mode) => mode is null
-        ? AskedServer.Unreachable(name, "refused")
-        : AskedServer.Parse(name, mode.Contains(' ', StringComparison.Ordinal) ? mode : $"Mode: {mode}");
+    private static SurveyedServer Server(string name, string? mode) => mode is null
+        ? new SurveyedServer(name, Contact.Refused, "refused")
+        : SurveyedServer.Parse(name, mode.Contains(' ', StringComparison.Ordinal) ? mode : $"Mode: {mode}");
 }

@@ -54,7 +54,8 @@ public sealed class SettingChecksTests
     [Fact]
     public void Only_equal_versions_are_compared()
     {
-        var older = With(Member(2, "tickTime=5"), answer => answer with { Version = "3.9.4-quoll-0.1" });
+        var other = SurveyedServer.Parse("zk2", "Zookeeper version: 3.9.4-quoll-0.1\nMode: follower");
+        var older = With(Member(2, "tickTime=5"), _ => other with { Id = 2, Ensemble = Members });
 
         Assert.Empty(Compare(Member(1), older));
     }
@@ -74,7 +75,7 @@ public sealed class SettingChecksTests
     {
         var older = Member(2) with { Answer = Member(2).Answer with { TrustedCas = null } };
 
-        Assert.True(Assert.Single(Compare(BackedUp(1, 99 * Hour), older)).IsSkipped);
+        Assert.True(Assert.Single(Compare(BackedUp(1, 99 * Hour), older)).Code == Finding.NotChecked);
     }
 
     [Theory]
@@ -103,8 +104,8 @@ public sealed class SettingChecksTests
     private static List<Finding> Compare(params RunningServer[] members) =>
         [.. new SettingChecks(null, checksBackups: true).Compare([.. members], isEachKnown: true)];
 
-    private static RunningServer With(RunningServer member, Func<ServerAnswer, ServerAnswer> change) =>
-        member with { Server = member.Server with { Answer = change(member.Server.Answer) } };
+    private static RunningServer With(RunningServer member, Func<SurveyedServer, SurveyedServer> change) =>
+        member with { Server = change(member.Server) };
 
     private static RunningServer BackedUp(int id, long age) =>
         Member(id) with { Answer = Member(id).Answer with { BackupAgeSeconds = age } };
@@ -120,7 +121,7 @@ public sealed class SettingChecksTests
             select new SettingAnswer(key.Name, value, value == key.Default);
         var (directory, files) = (new DirectoryAnswer("", 0, 0, 0), new FilesAnswer(0, 0, null));
         return new(
-            new SurveyedServer(new ServerAnswer($"zk{id}", id, false, ServerRole.Follower, "")) { Ensemble = Members },
+            Tools.OwnReports.InRole($"zk{id}", id, ServerRole.Follower) with { Ensemble = Members },
             new SettingsAnswer("", null, [.. settings], [], directory, directory, files, files, ["CN=new"]));
     }
 }

@@ -40,12 +40,11 @@ public sealed class StopCheckTests
     public void Replace_restarts_exactly_the_servers_that_can_stop(int voters, string faults)
     {
         var servers = Survey(voters, faults);
-        var members = servers.ToDictionary(server => server.Answer.Id!.Value, server => server.Asked);
-        var links = SurveyedServer.LinksOf(servers);
+        var members = servers.ToDictionary(server => server.Id!.Value);
 
         Assert.All(members.Keys, id => Assert.Equal(
             Check(id, servers).CanStop,
-            EnsembleCheck.FaultOfOthers(servers[0].Ensemble!, members, links, $"zk{id}") is null));
+            EnsembleCheck.FaultOfOthers(servers[0].Ensemble!, members, $"zk{id}") is null));
     }
 
     [Theory]
@@ -65,8 +64,8 @@ public sealed class StopCheckTests
             new(before, new EnsembleConfig(before.Members.Values.Where(other => other.Id != id)), new HashSet<long>())
             {
                 Links = SurveyedServer.LinksOf(servers),
-                Unhealthy = servers.Where(server => server.Asked.Fault is not null)
-                    .ToDictionary(server => server.Answer.Id!.Value, server => server.Asked.Fault!),
+                Unhealthy = servers.Where(server => server.Fault is not null)
+                    .ToDictionary(server => server.Id!.Value, server => server.Fault!),
             };
     }
 
@@ -88,7 +87,7 @@ public sealed class StopCheckTests
     private static EnsembleState StateOf(SurveyedServer[] servers) => new(servers, ensemble: servers[0].Ensemble);
 
     private static StopCheck Check(long id, SurveyedServer[] servers) => StopCheck.Of(
-        id, servers[0].Ensemble!, servers.ToDictionary(server => server.Answer.Id!.Value),
+        id, servers[0].Ensemble!, servers.ToDictionary(server => server.Id!.Value),
         new Dictionary<string, string>());
 
     private static SurveyedServer[] Survey(int voters, string faults)
@@ -102,11 +101,10 @@ public sealed class StopCheckTests
         SurveyedServer Server(int id)
         {
             var (mode, disk) = (id == voters ? "leader" : "follower", named.Contains($"{id}-full") ? "Disk: full" : "");
-            var asked = AskedServer.Parse($"zk{id}", $"Zxid: 0x100000001\nMode: {mode}\n{disk}");
+            var asked = SurveyedServer.Parse($"zk{id}", $"Zxid: 0x100000001\nMode: {mode}\n{disk}");
             var report = new MemberReport(id, $"{config}", null, id == voters ? broken : [], null);
             var json = JsonSerializer.Serialize(report, SurveyJson.Default.MemberReport);
-            return new SurveyedServer(ServerAnswer.Of(asked)) { Asked = asked }
-                .With(JsonSerializer.Deserialize(json, SurveyJson.Default.MemberReport));
+            return asked.With(JsonSerializer.Deserialize(json, SurveyJson.Default.MemberReport));
         }
     }
 }

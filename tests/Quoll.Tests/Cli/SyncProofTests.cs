@@ -1,5 +1,6 @@
 using Quoll.Cli.Members;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Tests.Cli;
 
@@ -49,7 +50,7 @@ public sealed class SyncProofTests
     {
         var proof = new SyncProof(
             () => Task.FromResult(++_zxid),
-            server => Task.FromResult(AskedServer.Parse(server, $"Zxid: 0x{zxid():x}\nMode: follower{moreLines}")),
+            server => Task.FromResult(SurveyedServer.Parse(server, $"Zxid: 0x{zxid():x}\nMode: follower{moreLines}")),
             () => Task.FromResult(++_pauses));
         return (await proof.LagsAsync(["b"])).GetValueOrDefault("b");
     }

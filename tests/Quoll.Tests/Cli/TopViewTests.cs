@@ -16,7 +16,7 @@ public sealed class TopViewTests
         var now = new TopSample(
             TimeSpan.FromSeconds(12),
             State(
-                Server("a:1", "leader", 300, 9), Server("b:1", "follower", 50, 7), AskedServer.Unreachable("c:1", "")),
+                Server("a:1", "leader", 300, 9), Server("b:1", "follower", 50, 7), new SurveyedServer("c:1", Contact.Refused, "")),
             [Client("a:1", "10.0.0.1:5", "0x1", 900), Client("a:1", "10.0.0.2:6", "0x2", 207)]);
 
         Assert.Equal(
@@ -75,8 +75,9 @@ public sealed class TopViewTests
     public void Waits_are_a_remark_that_no_script_takes_for_a_row(bool isForScripts)
     {
         var server = State(Server("a:1", "leader", 3, 9)).Servers[0];
-        var answer = server.Answer with { Waits = [new("disk", 84_210), new("rate_limit", 100)] };
-        var now = new TopSample(default, new([server with { Answer = answer, IsNamed = true }]), []);
+        var answer = server.Load with { Waits = [new("disk", 84_210), new("rate_limit", 100)] };
+        server = server.With(Tools.OwnReports.Of(answer, new Dictionary<string, double>()));
+        var now = new TopSample(default, new([server with { IsNamed = true }]), []);
 
         var lines = new TopView(null, now, isColoured: false) { IsForScripts = isForScripts }.Draw(40);
 
@@ -145,10 +146,9 @@ public sealed class TopViewTests
     private static string Words(ViewLine line) =>
         string.Join(' ', line.Text.Split(' ', StringSplitOptions.RemoveEmptyEntries));
 
-    private static EnsembleState State(params AskedServer[] servers) =>
-        new([.. servers.Select(server => new SurveyedServer(ServerAnswer.Of(server)) { Asked = server })]);
+    private static EnsembleState State(params SurveyedServer[] servers) => new(servers);
 
-    private static AskedServer Server(string name, string mode, long received, long zxid) => AskedServer.Parse(name, $"""
+    private static SurveyedServer Server(string name, string mode, long received, long zxid) => SurveyedServer.Parse(name, $"""
         Zookeeper version: 3.9.5-quoll-0.1.0, built on 2026-01-01 00:00 UTC
         Latency min/avg/max: 0/1/2
         Received: {received}

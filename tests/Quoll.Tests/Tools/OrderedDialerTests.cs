@@ -75,8 +75,8 @@ public sealed class OrderedDialerTests
     {
         using var name = Resolved("closed open");
         using var cancel = new CancellationTokenSource();
-        var opening = FourLetterWord.OpenAsync(
-            _dialer, $"zk.example:{name.Port}", () => new SslClientAuthenticationOptions(), cancel.Token);
+        var opening = new FourLetterWord(() => new SslClientAuthenticationOptions()) { Dialer = _dialer }
+            .OpenAsync($"zk.example:{name.Port}", cancel.Token);
         await using var server = new NetworkStream(await name.AcceptAsync(1), ownsSocket: true);
         using var hello = new MemoryStream();
         await server.ReadExactlyAsync(new byte[1], Stop);

@@ -81,7 +81,7 @@ public sealed class RoomShortageTests
     [Fact]
     public void The_clients_of_Apaches_server_are_counted_and_a_dead_server_has_no_room()
     {
-        var dead = new SurveyedServer(new ServerAnswer("zk3", 3, false, ServerRole.Silent, "refused"));
+        var dead = OwnReports.InRole("zk3", 3, ServerRole.Silent);
 
         Assert.Equal(500, OfFirst(Apache(1, 1500), Ours(2, 1500, max: 2000), dead)!.Room);
     }
@@ -90,7 +90,7 @@ public sealed class RoomShortageTests
     public void Doctor_names_the_worst_server_and_does_not_count_one_twice()
     {
         SurveyedServer[] servers = [Ours(1, 1400, max: 2000), Ours(2, 1500, max: 2500), Ours(3, 1900, max: 2000)];
-        var unasked = new SurveyedServer(servers[2].Answer with { IsAsked = false, Role = ServerRole.Silent });
+        var unasked = OwnReports.InRole("zk3", 3, ServerRole.Silent) with { IsAsked = false };
 
         var worst = RoomShortage.Worst(Three, [.. servers, servers[0]])!;
 
@@ -99,7 +99,7 @@ public sealed class RoomShortageTests
     }
 
     private static RoomShortage? OfFirst(params SurveyedServer[] servers) =>
-        RoomShortage.Of(1, Three, servers.ToDictionary(server => server.Answer.Id!.Value));
+        RoomShortage.Of(1, Three, servers.ToDictionary(server => server.Id!.Value));
 
     private static MemoryAccount Account(int heapInMegabytes, int plain, int tls)
     {
@@ -117,9 +117,9 @@ public sealed class RoomShortageTests
         var answer = new ServerAnswer($"zk{id}", id, true, ServerRole.Follower, "") { Connections = connections };
         var report = OwnReports.Of(answer, new Dictionary<string, double>()) with { Members = $"{Three}", Room = room };
         var json = JsonSerializer.Serialize(report, SurveyJson.Default.OwnReport);
-        return SurveyedServer.Of(JsonSerializer.Deserialize(json, SurveyJson.Default.OwnReport)!);
+        return OwnReports.From(JsonSerializer.Deserialize(json, SurveyJson.Default.OwnReport)!);
     }
 
-    private static SurveyedServer Apache(long id, int connections) => new(
-        ServerAnswer.Of(AskedServer.Parse($"zk{id}", $"Connections: {connections}\nMode: follower")) with { Id = id });
+    private static SurveyedServer Apache(long id, int connections) =>
+        SurveyedServer.Parse($"zk{id}", $"Connections: {connections}\nMode: follower") with { Id = id };
 }

@@ -8,19 +8,18 @@ namespace Quoll.Tests.Tools;
 public sealed class ServerHealthTests
 {
     [Theory]
-    [InlineData("", "Silent NeedsTls", false)]
-    [InlineData("This ZooKeeper instance is not currently serving requests", "None NoQuorum", false)]
-    [InlineData("not currently serving requests\nZxid: 0x2\nDisk: hangs\nLogged: 0x1", "None NoQuorum", false)]
-    [InlineData("Mode: read-only", "None NoQuorum", true)]
-    [InlineData("Mode: standalone", "Standalone Healthy", true)]
-    [InlineData("Mode: leader\nDisk: full", "Leader DiskFull", true)]
-    [InlineData("Mode: observer\nDisk: hangs", "Observer DiskHung", true)]
-    [InlineData("Mode: follower\nLease: ended; requests wait\nDisk: full", "Follower NoLease", false)]
+    [InlineData("This ZooKeeper instance is not currently serving requests", "None", false)]
+    [InlineData("not currently serving requests\nZxid: 0x2\nDisk: hangs\nLogged: 0x1", "None hung-disk", false)]
+    [InlineData("Mode: read-only", "None", true)]
+    [InlineData("Mode: standalone", "Standalone", true)]
+    [InlineData("Mode: leader\nDisk: full", "Leader full-disk", true)]
+    [InlineData("Mode: observer\nDisk: hangs", "Observer hung-disk", true)]
+    [InlineData("Mode: follower\nLease: ended; requests wait\nDisk: full", "Follower no-lease", false)]
     public void A_server_is_ready_while_it_answers_requests(string srvr, string state, bool isReady)
     {
-        var server = AskedServer.Parse("zk1:2181", srvr);
+        var server = SurveyedServer.Parse("zk1:2181", srvr);
 
-        Assert.Equal((state, isReady), ($"{server.Role} {server.Health}", server.IsReady));
+        Assert.Equal((state, isReady), ($"{server.Role} {server.Fault?.Code}".Trim(), server.IsReady));
     }
 
     [Fact]
@@ -38,7 +37,8 @@ public sealed class ServerHealthTests
         var written = JsonSerializer.SerializeToNode(report, SurveyJson.Default.OwnReport)!;
 
         Assert.Equal((ServerRole.Leader, Weight.Warning), (report.Server.Role, report.OfTree[0].Weight));
-        Assert.Empty(SurveyedServer.Of(report).BrokenLinks);
+        Assert.Empty(OwnReports.From(report).BrokenLinks);
+        Assert.Equal("", report.OfTree[0].Code);
         Assert.Equal("leader", (string?)written["server"]!["role"]);
         Assert.Equal(1, (int?)written["ofTree"]![0]!["weight"]);
     }

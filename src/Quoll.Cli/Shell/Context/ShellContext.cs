@@ -188,6 +188,19 @@ internal sealed class Invocation(ShellContext shell, ParseResult parsed, Cancell
     /// <summary>The options for TLS; null for connections without it.</summary>
     public Func<SslClientAuthenticationOptions>? Tls => shell.Settings.Client(parsed).Tls;
 
+    /// <summary>The value of <c>--timeout</c>; null without that option.</summary>
+    public TimeSpan? Timeout => shell.Settings.GivenTimeout(parsed);
+
+    /// <summary>The servers of <c>--server</c>, as host:port.</summary>
+    public IEnumerable<string> Servers =>
+        from server in ServerList.Split('/')[0].Split(',', StringSplitOptions.TrimEntries)
+        select server.LastIndexOf(':') > server.LastIndexOf(']') ? server : $"{server}:2181";
+
+    /// <summary>The path after the servers in <c>--server</c>; null without one.</summary>
+    public string? Chroot => ServerList.TrimEnd('/').Split('/', 2) is [_, var path] ? $"/{path}" : null;
+
+    private string ServerList => shell.Settings.Client(parsed).ConnectionString;
+
     public OutputFormat Format { get; } = shell.Settings.Format(parsed);
 
     /// <summary>Returns a client with a session.</summary>

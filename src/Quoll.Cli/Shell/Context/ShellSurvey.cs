@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
+using System.Net.Security;
 using System.Security.Cryptography;
-using Quoll.Cli.Members;
+using System.Text;
 using Quoll.Client;
 using Quoll.Core.Quorum;
 using Quoll.Protocol.Records;
@@ -9,7 +10,10 @@ using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Shell;
 
-/// <summary>Surveys an ensemble for a command, with the user's identities. It opens sessions only if it must.</summary>
+/// <summary>
+/// The entrance through which commands ask servers, with the user's identities and <c>--timeout</c>. It opens sessions
+/// only if it must.
+/// </summary>
 internal sealed class ShellSurvey : IAsyncDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
@@ -17,23 +21,16 @@ internal sealed class ShellSurvey : IAsyncDisposable
     private readonly ConcurrentDictionary<string, Lazy<ZooKeeperClient>> _clients = new();
     private readonly long _pass = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
     private readonly ZooKeeperClientOptions _options;
+    private readonly Invocation _invocation;
     private readonly CancellationToken _stop;
 
     public ShellSurvey(Invocation invocation)
     {
-        var dialer = new OrderedDialer();
-        _options = invocation.Shell.Settings.Client(invocation.Parsed) with
-        {
-            RequestTimeout = Timeout,
-            Connect = dialer.ConnectAsync,
-        };
-        _stop = invocation.Stop;
-        Questions = new ServerQuestions(_options.Tls)
-        {
-            Dialer = dialer,
-            PassFor = PassForAsync,
-            InSession = AskMemberAsync,
-        };
+        var options = invocation.Shell.Settings.Client(invocation.Parsed);
+        var words = WordsOf(invocation, options.Tls);
+        _options = options with { RequestTimeout = invocation.Timeout ?? Timeout, Connect = words.Dialer.ConnectAsync };
+        (_invocation, _stop) = (invocation, invocation.Stop);
+        Questions = new ServerQuestions(words) { PassFor = PassForAsync, InSession = AskMemberAsync };
     }
 
     public ServerQuestions Questions { get; }
@@ -44,18 +41,33 @@ internal sealed class ShellSurvey : IAsyncDisposable
     /// <summary>Why a session failed, by its server.</summary>
     public ConcurrentDictionary<string, string> Failures { get; } = new();
 
-    public async Task<EnsembleState> RunAsync(IEnumerable<string> addresses)
+    /// <summary>Sends only <c>srvr</c> to these servers, and returns their answers in this order.</summary>
+    public static Task<SurveyedServer[]> AskAsync(Invocation invocation, IEnumerable<string> servers) =>
+        AskAsync(WordsOf(invocation, invocation.Tls), servers, invocation.Stop);
+
+    /// <inheritdoc cref="AskAsync(Invocation, IEnumerable{string})"/>
+    public static Task<SurveyedServer[]> AskAsync(
+        FourLetterWord words, IEnumerable<string> servers, CancellationToken stop) =>
+        Task.WhenAll(servers.Select(server => new ServerQuestions(words).AskStateAsync(server, stop)));
+
+    /// <summary>Sends only <c>srvr</c> to one server.</summary>
+    public static async Task<SurveyedServer> AskAsync(Invocation invocation, string server) =>
+        (await AskAsync(invocation, [server]))[0];
+
+    /// <summary>Surveys the ensemble of these servers; by default, of those in <c>--server</c>.</summary>
+    public async Task<EnsembleState> RunAsync(IEnumerable<string>? addresses = null)
     {
         Failures.Clear();
+        addresses ??= _invocation.Servers;
         var named = await Task.WhenAll(
             addresses.Select(async address => await Questions.AskAsync(address, _stop) with { IsNamed = true }));
         var best = named.OrderByDescending(
-            server => (server.Answer.Serves, server.Ensemble is not null, server.Asked.Answers)).First();
+            server => (server.HasRole, server.Ensemble is not null, server.Answers)).First();
         Ensemble = (await Questions.IdentifyAsync(best)).Ensemble ?? Ensemble;
-        if (Ensemble is null || best.Answer.Role == ServerRole.Standalone)
+        if (Ensemble is null || best.Role == ServerRole.Standalone)
             return new EnsembleState(named);
         var route = new MemberRoute(
-            new ClientAddresses(Ensemble, Questions.UsesTls, ClientAddresses.PortOf(best.Answer.Name)), Questions);
+            new ClientAddresses(Ensemble, Questions.UsesTls, ClientAddresses.PortOf(best.Name)), Questions);
         var survey = new EnsembleSurvey(Ensemble, _ => route, Questions.IdentifyAsync);
         return await survey.CompleteAsync(named, _stop);
     }
@@ -73,10 +85,13 @@ internal sealed class ShellSurvey : IAsyncDisposable
     public async ValueTask DisposeAsync() =>
         await Task.WhenAll(_clients.Values.Select(client => client.Value.DisposeAsync().AsTask()));
 
+    private static FourLetterWord WordsOf(Invocation invocation, Func<SslClientAuthenticationOptions>? tls) =>
+        new(tls) { Limit = invocation.Timeout ?? FourLetterWord.DefaultLimit };
+
     // The highest byte of a session's id is the lowest of its server's.
     private Task<MemberReport?> AskMemberAsync(string server) => TryAsync(server, async client =>
     {
-        if (MemberChange.Parse(await client.GetConfigAsync(_stop)) is not { } config)
+        if (EnsembleConfig.Parse(Encoding.UTF8.GetString((await client.GetConfigAsync(_stop)).Data)) is not { } config)
             return null;
         var session = await client.GetSessionAsync(_stop);
         long[] ids = [.. config.Members.Keys.Where(id => (id & 0xff) == session.Id >>> 56)];

@@ -30,7 +30,7 @@ internal static class SessionsCommand
     private static async Task ListAsync(Invocation invocation, bool wantsAll)
     {
         await using var survey = new ShellSurvey(invocation);
-        var state = await survey.RunAsync(StatusCommands.Servers(invocation));
+        var state = await survey.RunAsync();
         var showsAll = wantsAll || invocation is { Console.IsTerminal: true, Format: OutputFormat.Text };
         var servers = state.Servers.Where(server => showsAll || server.IsNamed).ToList();
         var (clients, notes, hasList) = (new List<ShellConnection>(), new List<string>(), false);
@@ -39,10 +39,10 @@ internal static class SessionsCommand
             var (found, _, refusal) = await AskAsync(server, survey, invocation);
             if (refusal is not null && !showsAll)
                 throw new ShellException(string.Join('\n', survey.Failures.Values.Prepend(refusal)));
-            hasList |= refusal is null && server.Asked.Serves;
+            hasList |= refusal is null && server.Serves;
             clients.AddRange(found);
-            if (refusal is not null || !server.Asked.Serves)
-                notes.Add(refusal ?? $"{server.Answer.Name} has no quorum, and serves no clients.");
+            if (refusal is not null || !server.Serves)
+                notes.Add(refusal ?? $"{server.Name} has no quorum, and serves no clients.");
         }
 
         if (!hasList)
@@ -56,9 +56,9 @@ internal static class SessionsCommand
 
     private static async Task<ServerClients> AskAsync(SurveyedServer server, ShellSurvey survey, Invocation invocation)
     {
-        return server.Asked.Serves
-            ? await ShellConnection.AskAsync(server.Asked, "", survey, invocation)
-            : new([], 0, EnsembleState.SilenceOf(server.Answer));
+        return server.Serves
+            ? await ShellConnection.AskAsync(server, "", survey, invocation)
+            : new([], 0, EnsembleState.SilenceOf(server));
     }
 
     private static string Table(List<ShellConnection> clients, ShellConsole console)

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Quoll.Admin.Shapes;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Shell;
 
@@ -39,9 +40,9 @@ internal sealed partial record ShellConnection(string Server, string Address, IR
     /// <param name="survey">Asks the server.</param>
     /// <param name="invocation">The command.</param>
     public static async Task<ServerClients> AskAsync(
-        AskedServer server, string query, ShellSurvey survey, Invocation invocation)
+        SurveyedServer server, string query, ShellSurvey survey, Invocation invocation)
     {
-        var (name, questions, stop) = (server.Server, survey.Questions, invocation.Stop);
+        var (name, questions, stop) = (server.Name, survey.Questions, invocation.Stop);
         var (lines, why) = await questions.ViewAsync(server, $"cons?{query}", PeerJson.Default.ConnectionLines, stop);
         if (lines is not null)
         {
@@ -50,9 +51,9 @@ internal sealed partial record ShellConnection(string Server, string Address, IR
             return Others([.. named], lines.Total);
         }
 
-        var (answer, silence) = await FourLetterWord.AskAsync(name, "cons", invocation.Tls, stop, questions.Dialer);
-        if (string.IsNullOrEmpty(answer))
-            return new([], 0, $"{name} does not answer: {(answer is null ? silence : why)}");
+        var (contact, answer, silence) = await questions.Send(name, "cons", stop);
+        if (answer is null)
+            return new([], 0, $"{name} does not answer: {(contact == Contact.Closed ? why : silence)}");
         if (answer.Contains("is not in the whitelist", StringComparison.Ordinal))
         {
             return new([], 0, $"{name} does not list its clients: {why}. "

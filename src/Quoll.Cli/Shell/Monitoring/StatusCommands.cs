@@ -38,18 +38,18 @@ internal static class StatusCommands
     }
 
     // Probes use this, and must not wait for other members.
-    private static async Task<AskedServer[]> ShowNamedAsync(Invocation invocation)
+    private static async Task<SurveyedServer[]> ShowNamedAsync(Invocation invocation)
     {
-        var named = await new MemberStates(invocation).AskAsync(Servers(invocation));
-        invocation.Console.Line(JsonAnswer.Write(JsonAnswer.Array(named, ToJson)));
+        var named = await ShellSurvey.AskAsync(invocation, invocation.Servers);
+        invocation.Console.Line(JsonAnswer.Write(JsonAnswer.Array(named, StateToJson)));
         return named;
     }
 
-    private static async Task<AskedServer[]> ShowEnsembleAsync(Invocation invocation, bool showsAll)
+    private static async Task<SurveyedServer[]> ShowEnsembleAsync(Invocation invocation, bool showsAll)
     {
         await using var survey = new ShellSurvey(invocation);
-        var state = await survey.RunAsync(Servers(invocation));
-        AskedServer[] named = [.. state.Servers.Where(server => server.IsNamed).Select(server => server.Asked)];
+        var state = await survey.RunAsync();
+        SurveyedServer[] named = [.. state.Servers.Where(server => server.IsNamed)];
         if (invocation.Format == OutputFormat.Json)
         {
             invocation.Console.Line(JsonAnswer.Write(JsonAnswer.Array(state.Servers, ToJson)));
@@ -65,19 +65,19 @@ internal static class StatusCommands
 
     public static JsonObject ToJson(SurveyedServer server)
     {
-        var (json, answer) = (ToJson(server.Asked), server.Answer);
-        json["id"] = answer.Id;
+        var json = StateToJson(server);
+        json["id"] = server.Id;
         json["role"] = TopView.RoleOf(server);
-        json["version"] = answer.Program;
-        json["memoryBytes"] = answer.MemoryBytes;
-        json["watches"] = answer.Watches;
+        json["version"] = server.Program;
+        json["memoryBytes"] = server.Load.MemoryBytes;
+        json["watches"] = server.Load.Watches;
         return json;
     }
 
-    public static JsonObject ToJson(AskedServer server)
+    public static JsonObject StateToJson(SurveyedServer server)
     {
-        var json = new JsonObject { ["server"] = server.Server, ["answers"] = server.Answers, ["mode"] = server.Mode };
-        if (server.Why.Length > 0)
+        var json = new JsonObject { ["server"] = server.Name, ["answers"] = server.Answers, ["mode"] = server.Mode };
+        if (!server.Answers)
             json["why"] = server.Why;
         json["fields"] = JsonAnswer.Fields(server.Fields);
         return json;
@@ -91,24 +91,14 @@ internal static class StatusCommands
         ["user"] = client.User,
     };
 
-    /// <summary>The servers of <c>--server</c>, as host:port.</summary>
-    public static IEnumerable<string> Servers(Invocation invocation)
-    {
-        var list = invocation.Shell.Settings.Client(invocation.Parsed).ConnectionString;
-        return list.Split('/')[0].Split(',', StringSplitOptions.TrimEntries).Select(WithPort);
-    }
-
-    private static string WithPort(string server) =>
-        server.LastIndexOf(':') > server.LastIndexOf(']') ? server : $"{server}:2181";
-
     private static IEnumerable<string> Table(IEnumerable<SurveyedServer> servers, ShellConsole console)
     {
         string[] heads = ["server", "role", "version", " latency", " clients", " queued", " znodes", " zxid"];
         var rows = servers.Select(server => new[]
         {
-            server.Answer.Name, TopView.RoleOf(server), server.Answer.Program, TopView.LatencyOf(server),
-            server.Asked.Field("Connections"), $"{server.Answer.Outstanding}", $"{server.Answer.Znodes}",
-            server.Answer.Zxid ?? "",
+            server.Name, TopView.RoleOf(server), server.Program, TopView.LatencyOf(server),
+            server.Field("Connections"), $"{server.Load.Outstanding}", $"{server.Load.Znodes}",
+            server.Load.Zxid ?? "",
         });
 
         // A pipe always gets the same narrow columns, which usually fit into 80.
@@ -121,12 +111,11 @@ internal static class StatusCommands
     private static IEnumerable<string> TableForScripts(IEnumerable<SurveyedServer> servers) => TextTable.Write(
         ["server", "mode", "version", " latency min/avg/max", " connections", " outstanding", " znodes", " zxid"],
         from server in servers
-        let asked = server.Asked
-        let mode = asked.Why.Length > 0 ? $"{asked.Mode}: {asked.Why}" : asked.Mode
+        let mode = server.Answers ? server.Mode : $"{server.Mode}: {server.Why}"
         select new[]
         {
-            asked.Server, server.IsNamed ? mode : TopView.RoleOf(server), server.Answer.Program,
-            asked.Field("Latency min/avg/max"), asked.Field("Connections"), asked.Field("Outstanding"),
-            asked.Field("Node count"), asked.Field("Zxid"),
+            server.Name, server.IsNamed ? mode : TopView.RoleOf(server), server.Program,
+            server.Field("Latency min/avg/max"), server.Field("Connections"), server.Field("Outstanding"),
+            server.Field("Node count"), server.Field("Zxid"),
         });
 }

@@ -97,7 +97,7 @@ internal static class TopCommand
     {
         var servers = now.State.Servers.ToLookup(server => server.IsNamed || showsAll);
         var clients = now.Busiest(before)
-            .ToLookup(each => servers[true].Any(server => server.Answer.Name == each.Client.Server));
+            .ToLookup(each => servers[true].Any(server => server.Name == each.Client.Server));
         return new JsonObject
         {
             ["servers"] = JsonAnswer.Array(servers[true], OfServer),

@@ -29,11 +29,10 @@ internal sealed record TopSample(TimeSpan At, EnsembleState State, IReadOnlyList
 
     public static async Task<TopSample> TakeAsync(ShellSurvey survey, Invocation invocation, string sort)
     {
-        var state = await survey.RunAsync(StatusCommands.Servers(invocation));
+        var state = await survey.RunAsync();
         var at = Stopwatch.GetElapsedTime(0);
-        var serving = state.Servers.Where(server => server.Asked.Serves)
-            .DistinctBy(server => server.Answer.Id ?? (object)server.Answer.Name)
-            .Select(server => server.Asked).ToList();
+        var serving = state.Servers.Where(server => server.Serves)
+            .DistinctBy(server => server.Id ?? (object)server.Name).ToList();
         var query = invocation.Console.IsTerminal ? $"sort={sort}&limit=250" : $"sort={sort}";
         var clients = await Task.WhenAll(
             serving.Select(server => ShellConnection.AskAsync(server, query, survey, invocation)));
@@ -43,9 +42,9 @@ internal sealed record TopSample(TimeSpan At, EnsembleState State, IReadOnlyList
         foreach (var (server, listed, (load, why)) in serving.Zip(clients, loads))
         {
             if (load is not null)
-                known.Add((server.Server, load));
+                known.Add((server.Name, load));
             if (load is null || listed.Refusal is not null)
-                notes.Add(listed.Refusal ?? $"{server.Server} does not report busy paths and watch counts: {why}.");
+                notes.Add(listed.Refusal ?? $"{server.Name} does not report busy paths and watch counts: {why}.");
         }
 
         return new TopSample(at, state, [.. clients.SelectMany(each => each.Clients)])
@@ -60,8 +59,7 @@ internal sealed record TopSample(TimeSpan At, EnsembleState State, IReadOnlyList
 
     /// <summary>Packets per second since the previous sample; null without one, and after a restart.</summary>
     public double? RateOf(SurveyedServer server, TopSample? before) => Rate(
-        before?.State.Servers.FirstOrDefault(each => each.Answer.Name == server.Answer.Name)?.Asked.Received,
-        server.Asked.Received, before);
+        before?.State.Servers.FirstOrDefault(each => each.Name == server.Name)?.Received, server.Received, before);
 
     /// <summary>The clients with their rates, in the order for display.</summary>
     public IEnumerable<(ShellConnection Client, double? Rate)> Busiest(TopSample? before)

@@ -48,7 +48,7 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
             new(In(Bold, Count()), IsResult: true),
             Addition(In(headline.Weight == Weight.Good ? null : Red, headline.Text)),
             .. gap, new(table[0], IsResult: true),
-            .. servers.Zip(table.Skip(1), (each, line) => Of(each.Answer.Name, In(ColourOf(each.Answer), line))),
+            .. servers.Zip(table.Skip(1), (each, line) => Of(each.Name, In(ColourOf(each), line))),
             .. notes.SelectMany(note => Paragraph.Wrap("", note, columns)).Select(Addition),
             .. WaitLines().SelectMany(line => Paragraph.Wrap("", line, columns)).Select(ViewLine.Remark),
         ];
@@ -56,14 +56,14 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
         return [.. lines, .. ClientLines(rows - lines.Count - load.Count - Frame), .. load.Select(Addition)];
     }
 
-    public static string RoleOf(SurveyedServer server) => server.Answer switch
+    public static string RoleOf(SurveyedServer server) => server switch
     {
         { Role: ServerRole.Silent } silent => silent.IsAsked ? "no answer" : "unknown",
-        { Role: ServerRole.None } => server.Asked.IsReadOnly ? "read-only" : "no quorum",
+        { Role: ServerRole.None } => server.IsReadOnly ? "read-only" : "no quorum",
         var serving => serving.Role.ToString().ToLowerInvariant(),
     };
 
-    public static string LatencyOf(SurveyedServer server) => server.Answer is { Serves: true, LatencyMs: { } ms }
+    public static string LatencyOf(SurveyedServer server) => server is { HasRole: true, Load.LatencyMs: { } ms }
         ? string.Create(CultureInfo.InvariantCulture, $"{ms:0.0}ms{(server.Report is null ? "*" : "")}")
         : "";
 
@@ -75,25 +75,25 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
     private ViewLine Addition(string text) => new(text, !IsForScripts);
 
     private ViewLine Of(string server, string text) =>
-        new(text, !IsForScripts || now.State.Servers.Any(each => each.IsNamed && each.Answer.Name == server));
+        new(text, !IsForScripts || now.State.Servers.Any(each => each.IsNamed && each.Name == server));
 
     private string Count()
     {
         var servers = now.State.Servers.Where(server => server.IsNamed || !IsForScripts).ToList();
-        var serving = servers.Count(server => server.Answer.Serves || server.Asked.Serves);
-        var unknown = servers.Count(server => server is { IsNamed: false, Answer: { IsAsked: false, Serves: false } });
+        var serving = servers.Count(server => server.HasRole || server.Serves);
+        var unknown = servers.Count(server => server is { IsNamed: false, IsAsked: false, HasRole: false });
         var count = $"{serving} of {servers.Count - unknown} serve";
-        if (servers.Find(server => server.Answer.Role == ServerRole.Leader) is { } leader)
-            count += $", {leader.Answer.Name} leads";
+        if (servers.Find(server => server.Role == ServerRole.Leader) is { } leader)
+            count += $", {leader.Name} leads";
         else if (servers.Count > 1 && serving > 0)
             count += ", none of these leads";
         return unknown == 0 ? count : $"{count}; {unknown} more unknown";
     }
 
     private IEnumerable<string> WaitLines() =>
-        from server in now.State.Servers.Select(each => each.Answer)
-        where server.Waits is [_, ..]
-        let times = server.Waits!.Select(
+        from server in now.State.Servers
+        where server.Load.Waits is [_, ..]
+        let times = server.Load.Waits!.Select(
             wait => string.Create(CultureInfo.InvariantCulture, $"{wait.Reason} {wait.Ms / 1000:0.0}s"))
         select $"Time that {server.Name} spent waiting in the last minute: {string.Join(", ", times)}";
 
@@ -152,22 +152,21 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
 
     private string In(string? colour, string text) => isColoured && colour is not null ? colour + text + Plain : text;
 
-    private static string? ColourOf(ServerAnswer server) =>
-        !server.Serves ? Red : server.Role == ServerRole.Leader ? Green : null;
+    private static string? ColourOf(SurveyedServer server) => !server.HasRole ? Red : server.Leads ? Green : null;
 
     private string[] Row(SurveyedServer server) =>
     [
-        server.Answer.Name, IsForScripts && server.IsNamed ? server.Asked.Mode : RoleOf(server),
-        server.Asked.Field("Connections"), Text(now.RateOf(server, before) ?? OwnRateOf(server)),
-        server.Asked.Field("Outstanding"), IsForScripts ? server.Asked.Field("Latency min/avg/max") : LatencyOf(server),
-        Text(server.Answer.Znodes), server.Asked.Field("Zxid"),
-        Behind(server.Asked), server.Answer.Program, Text(server.Answer.Watches),
-        server.Answer.MemoryBytes is { } bytes ? $"{Text(bytes / (1 << 20))}MB" : "",
+        server.Name, IsForScripts && server.IsNamed ? server.Mode : RoleOf(server),
+        server.Field("Connections"), Text(now.RateOf(server, before) ?? OwnRateOf(server)),
+        server.Field("Outstanding"), IsForScripts ? server.Field("Latency min/avg/max") : LatencyOf(server),
+        Text(server.Load.Znodes), server.Field("Zxid"),
+        Behind(server), server.Program, Text(server.Load.Watches),
+        server.Load.MemoryBytes is { } bytes ? $"{Text(bytes / (1 << 20))}MB" : "",
     ];
 
     // In the first view of a script, the cell stays empty: a value would shift the fields that awk counts.
     private double? OwnRateOf(SurveyedServer server) =>
-        !IsForScripts && now.Rates.TryGetValue(server.Answer.Name, out var rate) ? rate : null;
+        !IsForScripts && now.Rates.TryGetValue(server.Name, out var rate) ? rate : null;
 
     private static string[] Row(ShellConnection client, double? rate) =>
     [
@@ -177,11 +176,11 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
     ];
 
     /// <summary>The number of the others' changes that a server does not have yet. This is known only within an epoch.</summary>
-    private string Behind(AskedServer server)
+    private string Behind(SurveyedServer server)
     {
         if (server.Zxid is not { } own || !server.HasOthers)
             return "";
-        var max = now.State.Servers.Where(each => each.Asked.HasOthers).Max(each => each.Asked.Zxid ?? 0);
+        var max = now.State.Servers.Where(each => each.HasOthers).Max(each => each.Zxid ?? 0);
 
         // A follower may have answered later than its leader.
         return max >>> 32 == own >>> 32 ? Text(server.Leads ? 0 : max - own) : "an epoch";

@@ -55,7 +55,7 @@ scene_checklist() {
   refuse_stolen_key
   restore_first_backup
   refuse_stolen_key
-  eventually sudo quoll doctor /etc/quoll/zoo.cfg
+  sudo quoll doctor /etc/quoll/zoo.cfg --timeout 60s
 }
 
 store_a_password() {
@@ -133,7 +133,7 @@ lock_out_billing() {
   for id in 1 2 3; do eventually fails as_client stolen quoll health --ready --server "zk$id:2281"; done
   touch locked-out
   wait $writer
-  eventually sh -c 'quoll doctor > findings && grep "reject the same revoked certificates" findings'
+  quoll doctor --timeout 60s | shows 'reject the same revoked certificates'
   block=$(borrow operate/tls old-billing/client.cfg)
   fails . "$block"
   fails . "$block"

@@ -1,8 +1,9 @@
 using System.Text.Json.Serialization;
 using Quoll.Core.Quorum;
+using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;
 
-namespace Quoll.Tools.Findings;
+namespace Quoll.Tools.Survey;
 
 /// <summary>The state of an ensemble in one sentence.</summary>
 internal sealed record Headline(
@@ -23,7 +24,7 @@ internal sealed record Headline(
     /// <param name="servers">Each server once.</param>
     /// <param name="ensemble">Null for a standalone server, and if the members are unknown.</param>
     /// <param name="links">Null if they are unknown.</param>
-    public static Headline Of(IReadOnlyList<ServerAnswer> servers, EnsembleConfig? ensemble, VoterLinks? links = null)
+    public static Headline Of(IReadOnlyList<SurveyedServer> servers, EnsembleConfig? ensemble, VoterLinks? links = null)
     {
         var byRoles = OfRoles(servers, ensemble, links ?? VoterLinks.Unknown);
         var faults = servers.Where(each => each.Fault is not null)
@@ -33,7 +34,7 @@ internal sealed record Headline(
             : byRoles;
     }
 
-    private static Headline OfRoles(IReadOnlyList<ServerAnswer> servers, EnsembleConfig? ensemble, VoterLinks links)
+    private static Headline OfRoles(IReadOnlyList<SurveyedServer> servers, EnsembleConfig? ensemble, VoterLinks links)
     {
         if (servers.Count(server => server.Role == ServerRole.Leader) is > 1 and var count)
         {
@@ -42,7 +43,7 @@ internal sealed record Headline(
                 + "configurations, and their data diverges.");
         }
 
-        if (!servers.Any(server => server.Serves))
+        if (!servers.Any(server => server.HasRole))
             return WithoutService(servers, ensemble);
         if (servers is [{ Role: ServerRole.Standalone }])
             return Ok("Serving as a single server, without fault tolerance.");
@@ -74,9 +75,9 @@ internal sealed record Headline(
 
     private static Headline Fault(string text) => new(Weight.Fault, text);
 
-    private static bool IsUnknown(ServerAnswer server) => server is { IsAsked: false, Serves: false };
+    private static bool IsUnknown(SurveyedServer server) => server is { IsAsked: false, HasRole: false };
 
-    private static Headline WithoutService(IReadOnlyList<ServerAnswer> servers, EnsembleConfig? ensemble)
+    private static Headline WithoutService(IReadOnlyList<SurveyedServer> servers, EnsembleConfig? ensemble)
     {
         var answering = servers.Where(server => server.Role != ServerRole.Silent).ToList();
         if (answering.Count == 0)
@@ -92,7 +93,7 @@ internal sealed record Headline(
     }
 
     // Without groups and weights, only the number of voters matters. So their ids may be unknown.
-    private static long[]? VotersIn(IReadOnlyList<ServerAnswer> servers, EnsembleConfig ensemble)
+    private static long[]? VotersIn(IReadOnlyList<SurveyedServer> servers, EnsembleConfig ensemble)
     {
         var ids = servers.Where(server => server.Role is ServerRole.Leader or ServerRole.Follower)
             .Select(server => server.Id).ToList();

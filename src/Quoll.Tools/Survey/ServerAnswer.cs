@@ -1,36 +1,14 @@
 using System.Globalization;
 using System.Text.Json.Serialization;
+using Quoll.Tools.StatusClient;
 
-namespace Quoll.Tools.StatusClient;
+namespace Quoll.Tools.Survey;
 
-/// <summary>The sum of the times for which requests waited for one reason.</summary>
-internal sealed record WaitAnswer(string Reason, double Ms);
-
-/// <summary>The role and the metrics of one server, as the HTTP API shows them.</summary>
+/// <summary>The role and the metrics of one server, as the JSON of the HTTP API and of <c>view self</c>.</summary>
 internal sealed record ServerAnswer(string Name, long? Id, bool Self, ServerRole Role, string Why)
 {
     /// <summary>False if the server could not be asked. Unless the leader knows it, its role is then silent.</summary>
     public bool IsAsked { get; init; } = true;
-
-    /// <summary>The server has a role, and so is part of a quorum or connected to one.</summary>
-    [JsonIgnore]
-    public bool Serves => Role is not (ServerRole.None or ServerRole.Silent);
-
-    /// <summary>Such as quoll-0.1.0, or 3.8.0 for Apache's server; empty if it is unknown.</summary>
-    [JsonIgnore]
-    public string Program => (Version ?? "").Split('-') switch
-    {
-        [_, "quoll", var own, ..] => $"quoll-{own}",
-        var parts => parts[0],
-    };
-
-    /// <inheritdoc cref="AskedServer.Conflict"/>
-    [JsonIgnore]
-    public string? Conflict { get; init; }
-
-    /// <summary>Null if the server has reported none.</summary>
-    [JsonIgnore]
-    public ServerFault? Fault { get; init; }
 
     public string? Version { get; init; }
     public string? Zxid { get; init; }
@@ -59,25 +37,25 @@ internal sealed record ServerAnswer(string Name, long? Id, bool Self, ServerRole
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<WaitAnswer>? Waits { get; init; }
 
-    /// <summary>A server's answer to <c>srvr</c>.</summary>
-    public static ServerAnswer Of(AskedServer asked) =>
-        new(asked.Server, null, false, asked.Role, WhySilent(asked))
+    /// <summary>For a server without a report: the numbers of <c>mntr</c>, or else those of <c>srvr</c>.</summary>
+    public static ServerAnswer FromWords(SurveyedServer server)
+    {
+        var answer = new ServerAnswer(server.Name, server.Id, false, server.Role, server.Why)
         {
-            IsAsked = asked.Health != ServerHealth.NeedsTls,
-            Version = asked.Field("Zookeeper version").Split(',')[0],
-            Zxid = asked.Field("Zxid"),
-            Conflict = asked.Conflict,
-            Fault = ServerFault.Of(asked.Health),
-            Connections = Number(asked.Field("Connections")),
-            Outstanding = Number(asked.Field("Outstanding")),
-            Received = asked.Received,
-            LatencyMs = Number(asked.Field("Latency min/avg/max").Split('/').ElementAtOrDefault(1)),
-            Znodes = Number(asked.Field("Node count")),
+            IsAsked = server.IsAsked,
+            Version = server.Version,
+            Zxid = server.Field("Zxid"),
+            Connections = Number(server.Field("Connections")),
+            Outstanding = Number(server.Field("Outstanding")),
+            Received = Number(server.Field("Received")),
+            LatencyMs = Number(server.Field("Latency min/avg/max").Split('/').ElementAtOrDefault(1)),
+            Znodes = Number(server.Field("Node count")),
         };
+        return server.Numbers is { } numbers ? answer.With(numbers) : answer;
+    }
 
     public ServerAnswer With(MonitorNumbers known) => this with
     {
-        Fault = Fault ?? ServerFault.In(known),
         Connections = known["zk_num_alive_connections"],
         Outstanding = known["zk_outstanding_requests"],
         Received = known["zk_packets_received"],
@@ -94,9 +72,6 @@ internal sealed record ServerAnswer(string Name, long? Id, bool Self, ServerRole
         TreeBytes = known["zk_tree_size_bytes"],
         TreeLimitBytes = known["zk_tree_size_limit_bytes"],
     };
-
-    private static string WhySilent(AskedServer asked) =>
-        asked.Health == ServerHealth.NeedsTls ? $"it {asked.Mode}" : asked.Why;
 
     private static double? Number(string? text) => double.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;
 }

@@ -1,13 +1,11 @@
 using Quoll.Core.Quorum;
 using Quoll.Protocol;
 using Quoll.Tools.Findings;
-using Quoll.Tools.StatusClient;
-using Quoll.Tools.Survey;
 
-namespace Quoll.Cli.Members;
+namespace Quoll.Tools.Survey;
 
 /// <summary>The answers of the members before and after a change, by their ids.</summary>
-internal sealed record ChangedMembers(Dictionary<long, AskedServer> Old, Dictionary<long, AskedServer> New)
+internal sealed record ChangedMembers(Dictionary<long, SurveyedServer> Old, Dictionary<long, SurveyedServer> New)
 {
     /// <summary>This machine may have no route to the members, so their silence proves nothing.</summary>
     public bool IsBlind { get; init; }
@@ -17,8 +15,8 @@ internal sealed record ChangedMembers(Dictionary<long, AskedServer> Old, Diction
 
     /// <summary>Returns a problem if a server still runs whose id another one is to take; otherwise null.</summary>
     public string? IfOldRuns(long id) =>
-        Old.GetValueOrDefault(id) is { Answers: true } old && old.Server != New.GetValueOrDefault(id)?.Server
-            ? $"the old server at {old.Server} has not been stopped yet"
+        Old.GetValueOrDefault(id) is { Runs: true } old && old.Name != New.GetValueOrDefault(id)?.Name
+            ? $"the old server at {old.Name} has not been stopped yet"
             : null;
 }
 
@@ -51,9 +49,9 @@ internal sealed class MemberSearch(
             after.Members.Values.ExceptBy(staying, member => member.Id), member => FindNewAsync(member, after));
         var old = await ByIdAsync(
             before.Members.Values, member => FindAsync(member, before, added.GetValueOrDefault(member.Id)));
-        return new(AnswersOf(old), AnswersOf(old.IntersectBy(staying, each => each.Key).Concat(added)))
+        return new(old, old.IntersectBy(staying, each => each.Key).Concat(added).ToDictionary())
         {
-            IsBlind = old.All(each => !each.Value.Asked.Serves
+            IsBlind = old.All(each => !each.Value.Serves
                 || MayBeProxy(each.Value, before.Members[each.Key], before)),
             Links = SurveyedServer.LinksOf(old.Values),
         };
@@ -65,9 +63,6 @@ internal sealed class MemberSearch(
         };
     }
 
-    public static Dictionary<long, AskedServer> AnswersOf(IEnumerable<KeyValuePair<long, SurveyedServer>> members) =>
-        members.ToDictionary(each => each.Key, each => each.Value.Asked);
-
     private static async Task<Dictionary<long, SurveyedServer>> ByIdAsync(
         IEnumerable<Member> members, Func<Member, Task<SurveyedServer?>> find)
     {
@@ -78,31 +73,31 @@ internal sealed class MemberSearch(
     private async Task<SurveyedServer?> FindAsync(Member member, EnsembleConfig list, SurveyedServer? successor)
     {
         var found = WithIdOf(member).FirstOrDefault(server => !ReferenceEquals(server, successor));
-        var isSettled = found is { Asked.Answers: true }
+        var isSettled = found is { Answers: true }
             && (!MayBeProxy(found, member, list) || HostAddresses.IsWildcard(member.Addresses[0].Host));
         if (isSettled)
             return found;
         if (Stated(member, list) is not { } address)
-            return found is { Asked.Answers: true } ? await FindAtOwnHostAsync(member, list, found) : found;
+            return found is { Answers: true } ? await FindAtOwnHostAsync(member, list, found) : found;
         var stated = await questions.IdentifyAsync(await AskAsync(address));
-        if ((stated.Answer.Id ?? member.Id) != member.Id)
+        if ((stated.Id ?? member.Id) != member.Id)
             return found;
-        return stated.Asked.Answers ? stated : found ?? stated;
+        return stated.Answers ? stated : found ?? stated;
     }
 
     // As in the survey, an entry without a client port is tried at the known one. Only the id can confirm that guess.
     private async Task<SurveyedServer> FindAtOwnHostAsync(Member member, EnsembleConfig list, SurveyedServer proxy)
     {
-        var addresses = new ClientAddresses(list, questions.UsesTls, ClientAddresses.PortOf(proxy.Answer.Name));
+        var addresses = new ClientAddresses(list, questions.UsesTls, ClientAddresses.PortOf(proxy.Name));
         if (addresses.Of(member) is not { } guess)
             return proxy;
         var server = await questions.IdentifyAsync(await AskAsync(guess));
-        return server.Asked.Answers && server.Answer.Id == member.Id ? server : proxy;
+        return server.Answers && server.Id == member.Id ? server : proxy;
     }
 
     // Unless each member is named, such an address may be a tunnel, or a load balancer that picks another server later.
     private bool MayBeProxy(SurveyedServer server, Member member, EnsembleConfig list) =>
-        server.IsNamed && Named.Count < list.Members.Count && server.Answer.Name != Stated(member, list);
+        server.IsNamed && Named.Count < list.Members.Count && server.Name != Stated(member, list);
 
     // The id is not enough: the old server may have it, too, and a mistake in the new line must not go unnoticed.
     private async Task<SurveyedServer?> FindNewAsync(Member member, EnsembleConfig list)
@@ -112,7 +107,7 @@ internal sealed class MemberSearch(
         {
             var hasLine = server.Ensemble?.Members.GetValueOrDefault(member.Id) is { } own
                 && own.Addresses.SequenceEqual(member.Addresses) && own.ClientPort == member.ClientPort;
-            if (hasLine || (address is not null && await ClientAddresses.AreSameAsync(address, server.Answer.Name)))
+            if (hasLine || (address is not null && await ClientAddresses.AreSameAsync(address, server.Name)))
                 return server;
         }
 
@@ -120,12 +115,12 @@ internal sealed class MemberSearch(
     }
 
     private IEnumerable<SurveyedServer> WithIdOf(Member member) => surveyed
-        .Where(server => server is { HasAddress: true, Answer.IsAsked: true } && server.Answer.Id == member.Id)
-        .OrderByDescending(server => server.Asked.Answers);
+        .Where(server => server is { HasAddress: true, IsAsked: true } && server.Id == member.Id)
+        .OrderByDescending(server => server.Answers);
 
     private async Task<SurveyedServer> AskAsync(string address) =>
-        surveyed.FirstOrDefault(server => server.Answer.Name == address) ?? await questions.AskAsync(address, stop);
+        surveyed.FirstOrDefault(server => server.Name == address) ?? await questions.AskAsync(address, stop);
 
     private string? Stated(Member member, EnsembleConfig list) => ClientAddresses.Stated(
-        member, list.Members.Values, Named.Select(server => server.Answer.Name), questions.UsesTls);
+        member, list.Members.Values, Named.Select(server => server.Name), questions.UsesTls);
 }
