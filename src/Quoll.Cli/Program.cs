@@ -1,6 +1,5 @@
 using Quoll.Cli;
 using Quoll.Cli.Platform;
-using Quoll.Cli.Shell;
 using Quoll.Protocol.Platform;
 
 InheritedState.Record();
@@ -10,5 +9,5 @@ SystemTls.EnsureHome();
 SystemTerminal.EnableEscapeCodes();
 using var signals = EndSignals.OfProcess;
 if (args is [ZkCliMode.Switch, .. var words])
-    return await ZkCliMode.StartAsync(words, signals);
-return await QuollCommand.RunAsync(QuollCommand.Create(signals), CommandWords.InOrder(args), signals.Stop);
+    return await ZkCliMode.StartAsync(words, mode => QuollCommand.Create(signals, mode), signals.Stop);
+return await CommandRunner.RunAsync(QuollCommand.Create(signals), CommandWords.InOrder(args), signals.Stop);

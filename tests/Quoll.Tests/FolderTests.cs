@@ -54,7 +54,10 @@ public class FolderTests
     [InlineData("Server", ". Config Files Ports Tls Kerberos Audit Loop Epoll Status Clients Peers Host")]
     [InlineData("Tools", "Transactions Subtrees Locks Backups StatusClient Findings Survey")]
     [InlineData("Admin", "Shapes Http Metrics Commands Api .")]
-    [InlineData("Cli/Shell", "Values Terminal Context Copies Znodes Access DataFiles Jobs Workers Monitoring Prompt")]
+    [InlineData(
+        "Cli",
+        "Platform Host Values Terminal Parsing Context Past Trial Copies Znodes Access DataFiles Toolkit Jobs Workers "
+        + "Backups Members Monitoring Init Doctor Bench Prompt .")]
     [InlineData(
         "Recipes",
         ". Requests Watching Receipts LockLine Locks Elections Values Caches Membership Discovery Barriers Queues "

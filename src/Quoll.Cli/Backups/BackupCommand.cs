@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Quoll.Cli.Shell;
 using Quoll.Protocol;
 using Quoll.Server.Files;
 using Quoll.Storage;
@@ -15,7 +14,7 @@ internal static class BackupCommand
 {
     public static Command Create(ShellContext shell)
     {
-        var (target, logs) = (Target(), DataLog());
+        var (target, logs) = (Target(), Sources.DataLog());
         var data = new Option<string?>("--data")
         {
             Description = "The server's configuration file (zoo.cfg), or its data directory.",
@@ -52,9 +51,6 @@ internal static class BackupCommand
         command.Subcommands.Add(Verify(shell));
         return command;
     }
-
-    public static Option<string?> DataLog() =>
-        ShellCommands.Value<string?>("--data-log", "The server's dataLogDir, if it differs from dataDir.", "directory");
 
     private static Argument<string> Target() => new("target") { Description = "Folder of the backups, or s3://bucket/prefix." };
 

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Globalization;
 using System.Numerics;
 using System.Text.Json.Nodes;
-using Quoll.Cli.Shell;
 using Quoll.Protocol;
 
 namespace Quoll.Cli.Bench;

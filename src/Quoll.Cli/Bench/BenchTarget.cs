@@ -1,5 +1,4 @@
 using System.Globalization;
-using Quoll.Cli.Shell;
 using Quoll.Client;
 
 namespace Quoll.Cli.Bench;

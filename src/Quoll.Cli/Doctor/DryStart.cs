@@ -33,20 +33,6 @@ internal sealed class DryStart(ServerConfig config, SurveyedServer? running) : I
     /// <summary>After <see cref="Run"/>: the program at the client port, if that seems to be a server.</summary>
     public SurveyedServer? RunningServer => _occupant is null ? null : running;
 
-    /// <summary>True if a program on this machine listens on a client port of the configuration.</summary>
-    public static bool IsClientPortTaken(ServerConfig config)
-    {
-        try
-        {
-            new PortReservation(new PortPlan(config, NullLogger.Instance).ForClients()).Dispose();
-            return false;
-        }
-        catch (SocketException e)
-        {
-            return e.SocketErrorCode == SocketError.AddressAlreadyInUse;
-        }
-    }
-
     public List<Finding> Run(DataDepth depth, CancellationToken stop)
     {
         KerberosConfiguration.Use(config.Sasl.KerberosFile);

@@ -1,5 +1,4 @@
 using Quoll.Admin.Shapes;
-using Quoll.Cli.Shell;
 using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;

@@ -1,5 +1,4 @@
 using System.Security.Cryptography.X509Certificates;
-using Quoll.Cli.Shell;
 using static Quoll.Cli.Init.EnsembleAuthority;
 
 namespace Quoll.Cli.Init;

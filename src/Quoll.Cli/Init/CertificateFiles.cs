@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
-using Quoll.Cli.Shell;
 using Quoll.Server.Tls;
 
 namespace Quoll.Cli.Init;

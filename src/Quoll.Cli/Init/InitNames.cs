@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.RegularExpressions;
-using Quoll.Cli.Shell;
 
 namespace Quoll.Cli.Init;
 

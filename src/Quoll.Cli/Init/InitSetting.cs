@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Quoll.Cli.Shell;
 using Quoll.Server.Config;
 
 namespace Quoll.Cli.Init;

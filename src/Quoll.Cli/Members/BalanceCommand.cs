@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Quoll.Cli.Shell;
 using Quoll.Protocol;
 using Quoll.Protocol.Records;
 using Quoll.Tools.StatusClient;

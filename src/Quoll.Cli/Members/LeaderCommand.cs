@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Text.Json.Nodes;
-using Quoll.Cli.Shell;
 using Quoll.Core.Quorum;
 using Quoll.Protocol.Records;
 using Quoll.Tools.StatusClient;

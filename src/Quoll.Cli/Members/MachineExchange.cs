@@ -1,5 +1,4 @@
 using System.Text;
-using Quoll.Cli.Shell;
 using Quoll.Client;
 using Quoll.Core.Quorum;
 using Quoll.Protocol;

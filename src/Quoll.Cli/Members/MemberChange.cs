@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text;
-using Quoll.Cli.Shell;
 using Quoll.Client;
 using Quoll.Core.Quorum;
 using Quoll.Core.Requests;

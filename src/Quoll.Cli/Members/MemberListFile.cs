@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Quoll.Cli.Shell;
 using Quoll.Core.Quorum;
 using Quoll.Server.Config;
 

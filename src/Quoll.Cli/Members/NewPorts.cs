@@ -1,13 +1,31 @@
 using System.Net.Sockets;
+using Microsoft.Extensions.Logging.Abstractions;
 using Quoll.Core.Quorum;
 using Quoll.Protocol;
+using Quoll.Server.Config;
+using Quoll.Server.Host;
+using Quoll.Server.Ports;
 
 namespace Quoll.Cli.Members;
 
-/// <summary>Finds out whether a running server can open the ports of a new line.</summary>
+/// <summary>Finds out whether a server can open the ports of a new line or configuration.</summary>
 internal static class NewPorts
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>True if a program on this machine listens on a client port of the configuration.</summary>
+    public static bool IsClientPortTaken(ServerConfig config)
+    {
+        try
+        {
+            new PortReservation(new PortPlan(config, NullLogger.Instance).ForClients()).Dispose();
+            return false;
+        }
+        catch (SocketException e)
+        {
+            return e.SocketErrorCode == SocketError.AddressAlreadyInUse;
+        }
+    }
 
     /// <summary>Returns the addresses in the new line of a server at which another program listens.</summary>
     /// <param name="moved">The new line.</param>

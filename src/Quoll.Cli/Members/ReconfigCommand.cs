@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text;
-using Quoll.Cli.Shell;
 using Quoll.Client;
 
 namespace Quoll.Cli.Members;

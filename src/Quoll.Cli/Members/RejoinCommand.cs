@@ -1,8 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Microsoft.Extensions.Logging.Abstractions;
-using Quoll.Cli.Doctor;
-using Quoll.Cli.Shell;
 using Quoll.Server.Config;
 using Quoll.Server.Files;
 using Quoll.Server.Host;
@@ -100,7 +98,7 @@ internal static class RejoinCommand
     private static void RefuseApache(ServerConfig config)
     {
         var sign = DataDirectory.ForeignWriter(Path.Combine(config.Storage.LogDir, DataFiles.Version))
-            ?? (DryStart.IsClientPortTaken(config) ? "another server is using the client port" : null);
+            ?? (NewPorts.IsClientPortTaken(config) ? "another server is using the client port" : null);
         if (sign is not null)
             throw new ShellException($"Nothing was changed: {sign}. Stop that server, and run quoll rejoin again.");
     }

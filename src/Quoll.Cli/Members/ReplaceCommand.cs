@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Quoll.Cli.Shell;
 
 namespace Quoll.Cli.Members;
 

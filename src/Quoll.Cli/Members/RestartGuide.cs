@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Quoll.Cli.Shell;
 using Quoll.Core.Quorum;
 using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;

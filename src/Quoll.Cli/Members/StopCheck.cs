@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Quoll.Cli.Shell;
 using Quoll.Core.Quorum;
 using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Quoll.Cli.Shell;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using Quoll.Cli.Shell;
 using Quoll.Protocol;
 using Quoll.Server.Status;
 using Quoll.Storage;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Quoll.Cli.Shell;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
 using Quoll.Tools.Transactions;

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
-using Quoll.Cli.Shell;
 using Quoll.Server.Config;
 using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using Quoll.Cli.Shell;
 using Quoll.Server.Config;
 
 namespace Quoll.Cli.Trial;

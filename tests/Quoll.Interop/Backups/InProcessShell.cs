@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Quoll.Cli;
 using Quoll.Cli.Backups;
-using Quoll.Cli.Shell;
 
 namespace Quoll.Interop.Backups;
 
@@ -28,7 +27,7 @@ internal sealed record InProcessShell(string Address)
         }
 
         string[] words = [.. line.Split(' ', StringSplitOptions.RemoveEmptyEntries), "--server", Address, "--yes"];
-        var code = await Task.Run(() => QuollCommand.RunAsync(root, words, CancellationToken.None));
+        var code = await Task.Run(() => CommandRunner.RunAsync(root, words, CancellationToken.None));
         return (code, output.ToString(), errors.ToString());
     }
 

@@ -1,5 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
-using Quoll.Cli.Shell;
+using Quoll.Cli;
 using Quoll.Client;
 using Quoll.Interop.Admin;
 using Quoll.Interop.Clients;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text;
 using System.Text.RegularExpressions;
-using Quoll.Cli.Shell;
+using Quoll.Cli;
 using Quoll.Client;
 using Quoll.Interop.Clients;
 using Quoll.Interop.Servers;

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Quoll.Cli.Shell;
+using Quoll.Cli;
 using Quoll.Client;
 using Quoll.Interop.Backups;
 using Quoll.Interop.Recipes;

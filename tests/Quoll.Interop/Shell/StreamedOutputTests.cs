@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
 using Quoll.Cli;
-using Quoll.Cli.Shell;
 using Quoll.Cli.Toolkit;
 using Quoll.Client;
 using Quoll.Interop.Clients;
@@ -121,7 +120,7 @@ public sealed class StreamedOutputTests(RecipeServers servers)
                 root.Subcommands.Add(command);
             }
 
-            Assert.Equal(0, await Task.Run(() => QuollCommand.RunAsync(root, words, CancellationToken.None)));
+            Assert.Equal(0, await Task.Run(() => CommandRunner.RunAsync(root, words, CancellationToken.None)));
             Assert.InRange(output.Lines, 0, 40);
         }
     }

@@ -1,4 +1,4 @@
-using Quoll.Cli.Shell;
+using Quoll.Cli;
 using Quoll.Client;
 using Quoll.Interop.Backups;
 using Quoll.Interop.Recipes;

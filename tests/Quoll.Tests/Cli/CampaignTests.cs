@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Quoll.Cli.Shell;
+using Quoll.Cli;
 using Quoll.Client;
 using Quoll.Testing;
 using Quoll.Tests.Testing;

@@ -1,4 +1,4 @@
-using Quoll.Cli.Shell;
+using Quoll.Cli;
 using Quoll.Client;
 
 namespace Quoll.Tests.Cli;

@@ -1,5 +1,4 @@
 using Quoll.Cli;
-using Quoll.Cli.Shell;
 using Quoll.Tools.Subtrees;
 
 namespace Quoll.Tests.Cli;

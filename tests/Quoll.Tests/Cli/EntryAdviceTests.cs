@@ -1,5 +1,5 @@
+using Quoll.Cli;
 using Quoll.Cli.Members;
-using Quoll.Cli.Shell;
 using Quoll.Core.Quorum;
 using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Security.Cryptography.X509Certificates;
 using Quoll.Cli;
 using Quoll.Cli.Init;
-using Quoll.Cli.Shell;
 using Quoll.Server.Tls;
 using Quoll.Testing;
 

@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
+using Quoll.Cli;
 using Quoll.Cli.Init;
-using Quoll.Cli.Shell;
 using Quoll.Server.Tls;
 
 namespace Quoll.Tests.Cli;

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Quoll.Cli.Shell;
+using Quoll.Cli;
 using Quoll.Protocol;
 using Quoll.Storage;
 using Quoll.Tests.Storage;

@@ -1,6 +1,6 @@
 using System.Text;
+using Quoll.Cli;
 using Quoll.Cli.Members;
-using Quoll.Cli.Shell;
 
 namespace Quoll.Tests.Cli;
 

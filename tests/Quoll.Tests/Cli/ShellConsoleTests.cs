@@ -1,4 +1,4 @@
-using Quoll.Cli.Shell;
+using Quoll.Cli;
 
 namespace Quoll.Tests.Cli;
 

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Quoll.Cli;
 using Quoll.Cli.Backups;
-using Quoll.Cli.Shell;
 
 namespace Quoll.Tests.Cli;
 

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Quoll.Cli;
 using Quoll.Cli.Backups;
-using Quoll.Cli.Shell;
 using Quoll.Client;
 using Quoll.Client.Requests;
 using Quoll.Protocol;
@@ -237,7 +236,7 @@ public sealed class SubtreeCommandTests : IAsyncLifetime
             root.Subcommands.Add(command);
         }
 
-        await QuollCommand.RunAsync(root, [.. line.Split(' '), "--server", address], Token);
+        await CommandRunner.RunAsync(root, [.. line.Split(' '), "--server", address], Token);
         return (output.ToString(), errors.ToString());
     }
 

@@ -1,5 +1,5 @@
 using Quoll.Admin.Shapes;
-using Quoll.Cli.Shell;
+using Quoll.Cli;
 using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 

@@ -3,7 +3,6 @@ using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using System.Text.RegularExpressions;
 using Quoll.Cli;
-using Quoll.Cli.Shell;
 
 namespace Quoll.Tests.Cli;
 

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Quoll.Cli;
-using Quoll.Cli.Shell;
 using static Quoll.Tests.Docs.GeneratedTables;
 
 namespace Quoll.Tests.Docs;

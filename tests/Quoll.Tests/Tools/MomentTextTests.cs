@@ -1,4 +1,5 @@
 using System.Globalization;
+using Quoll.Cli;
 using Quoll.Cli.Backups;
 using Quoll.Tools.Backups;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Quoll.Cli.Shell;
+using Quoll.Cli;
 using Quoll.Protocol.Records;
 using Quoll.Tools.Locks;
 

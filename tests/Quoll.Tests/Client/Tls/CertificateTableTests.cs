@@ -1,5 +1,5 @@
 using System.Net.Security;
-using Quoll.Cli.Shell;
+using Quoll.Cli;
 using Quoll.Client;
 using Quoll.Tests.Server.Tls;
 using static Quoll.TestKit.CertificateMaker;

@@ -2,7 +2,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Quoll.Cli.Shell;
+using Quoll.Cli;
 using Quoll.Client;
 using Quoll.Tests.Server.Tls;
 using static Quoll.Client.ZooKeeperClientOptions;

@@ -1,5 +1,5 @@
 using System.Text;
-using Quoll.Cli.Shell;
+using Quoll.Cli;
 using Quoll.Server.Config;
 
 namespace Quoll.Tests.Server.Config;

@@ -1,4 +1,0 @@
-namespace Quoll.Cli.Shell;
-
-/// <summary>The command line is invalid.</summary>
-internal sealed class UsageException(string message) : FormatException(message);

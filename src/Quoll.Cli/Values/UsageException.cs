@@ -1,0 +1,4 @@
+namespace Quoll.Cli;
+
+/// <summary>The command line is invalid.</summary>
+internal sealed class UsageException(string message) : FormatException(message);
