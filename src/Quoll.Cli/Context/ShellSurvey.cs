@@ -41,6 +41,9 @@ internal sealed class ShellSurvey : IAsyncDisposable
     /// <summary>Why a session failed, by its server.</summary>
     public ConcurrentDictionary<string, string> Failures { get; } = new();
 
+    public static FourLetterWord WordsOf(Invocation invocation, Func<SslClientAuthenticationOptions>? tls) =>
+        new(tls) { Limit = invocation.Timeout ?? FourLetterWord.DefaultLimit };
+
     /// <summary>Sends only <c>srvr</c> to these servers, and returns their answers in this order.</summary>
     public static Task<SurveyedServer[]> AskAsync(Invocation invocation, IEnumerable<string> servers) =>
         AskAsync(WordsOf(invocation, invocation.Tls), servers, invocation.Stop);
@@ -84,9 +87,6 @@ internal sealed class ShellSurvey : IAsyncDisposable
 
     public async ValueTask DisposeAsync() =>
         await Task.WhenAll(_clients.Values.Select(client => client.Value.DisposeAsync().AsTask()));
-
-    private static FourLetterWord WordsOf(Invocation invocation, Func<SslClientAuthenticationOptions>? tls) =>
-        new(tls) { Limit = invocation.Timeout ?? FourLetterWord.DefaultLimit };
 
     // The highest byte of a session's id is the lowest of its server's.
     private Task<MemberReport?> AskMemberAsync(string server) => TryAsync(server, async client =>

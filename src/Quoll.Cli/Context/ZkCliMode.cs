@@ -35,7 +35,8 @@ internal sealed class ZkCliMode
     public bool IsClosed { get; set; }
 
     /// <summary>Runs the arguments of <c>zkCli.sh</c>.</summary>
-    public static async Task<int> StartAsync(string[] words, Func<ZkCliMode, RootCommand> create, CancellationToken stop)
+    public static async Task<int> StartAsync(
+        string[] words, Func<ZkCliMode, RootCommand> create, CancellationToken stop)
     {
         var (options, rest) = SplitOptions(words);
         if (rest is ["-server" or "-timeout" or "-client-configuration"])

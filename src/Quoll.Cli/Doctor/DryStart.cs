@@ -59,7 +59,8 @@ internal sealed class DryStart(ServerConfig config, SurveyedServer? running) : I
 
     public void Log<TState>(
         LogLevel logLevel, EventId eventId, TState state, Exception? exception,
-        Func<TState, Exception?, string> formatter) => _findings.Add(Finding.Warn("start-warning", formatter(state, exception), ""));
+        Func<TState, Exception?, string> formatter) => _findings.Add(Finding.Warn("start-warning",
+            formatter(state, exception), ""));
 
     // Such a file starts, but the two servers cannot both run.
     private IEnumerable<Finding> SharedAddresses() =>

@@ -28,7 +28,8 @@ internal static partial class TakeoverChecks
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return [Finding.Warn("service-unchecked", $"Could not check the service zookeeper: {e.Message}", "Run this command as root.")];
+            return [Finding.Warn("service-unchecked",
+                $"Could not check the service zookeeper: {e.Message}", "Run this command as root.")];
         }
 
         return

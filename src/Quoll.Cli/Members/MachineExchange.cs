@@ -42,45 +42,30 @@ internal sealed class MachineExchange(Invocation invocation, ZooKeeperClient cli
         // The checks need a connection with the ensemble, also if --server names only the server that stops.
         if (others.Count > 0)
             client.SetServers(string.Join(',', others) + client.Root);
-        await StartAsync(before, after, number, found);
+        await guide.AwaitSuccessorAsync(before, after, number, old => StepsFor(after, number, old), ProblemOf);
         var servers = await guide.RequireWholeAsync(after);
         var address = MemberStates.AddressOf(number, await guide.States.AskAsync(after));
         await RestartOthersAsync(after, servers, address, member);
         guide.Say($"Server {number} has moved to {address}, and all servers have its new address.");
     }
 
-    private async Task StartAsync(EnsembleConfig before, EnsembleConfig after, long number, ChangedMembers found)
+    private static string StepsFor(EnsembleConfig after, long number, string old)
     {
-        var (old, address) = (MemberStates.AddressOf(number, found.Old), MemberStates.AddressOf(number, found.New));
-        if (await ProblemAsync() is null)
-            return;
-        await guide.RequireWholeAsync(before, mayHaveStopped: number);
-        guide.Say($"""
+        var wildcards =
+            from other in after.Members.Values
+            where other.Id != number && HostAddresses.IsWildcard(other.Addresses[0].Host)
+            select $"\nIn the new server's zoo.cfg, replace {other.Addresses[0].Host} after server.{other.Id}= "
+                + $"with the host name of server {other.Id}, so that the new server can reach it.";
+        return $"""
             Stop server {number} at {old}: two servers must never have the same id.
             Then start the new one, with an empty data directory, myid set to {number}, and these lines in zoo.cfg:
-            {string.Join('\n', MemberPlan.LinesOf(after).Select(line => $"  {line}"))}
-            """);
-        foreach (var (id, other) in after.Members.Where(each => each.Key != number))
-        {
-            if (HostAddresses.IsWildcard(other.Addresses[0].Host))
-                guide.Say($"In the new server's zoo.cfg, replace {other.Addresses[0].Host} after server.{id}= "
-                    + $"with the host name of server {id}, so that the new server can reach it.");
-        }
-
-        if (await guide.States.UntilAsync(guide.Timeout, ProblemAsync) is { } problem)
-            throw RestartGuide.Stop(problem);
-
-        async Task<string?> ProblemAsync()
-        {
-            var now = await guide.States.AskAsync(before, after);
-            return now.IfOldRuns(number) ?? now.New.GetValueOrDefault(number) switch
-            {
-                { Serves: true } => null,
-                { Answers: true } started => $"{started.Name} is not serving yet{IfRefused}",
-                _ => $"{address} is not serving yet",
-            };
-        }
+            {string.Join('\n', MemberPlan.LinesOf(after).Select(line => $"  {line}"))}{string.Concat(wildcards)}
+            """;
     }
+
+    private static string? ProblemOf(string address, SurveyedServer? successor) => successor is { Serves: true }
+        ? null
+        : $"{address} is not serving yet{(successor is { Answers: true } ? IfRefused : "")}";
 
     // The leader is the last, so that there is only one election.
     private async Task RestartOthersAsync(EnsembleConfig list, string[] servers, string moved, Member member)

@@ -71,26 +71,11 @@ internal sealed class MemberExchange(Invocation invocation, ZooKeeperClient clie
     }
 
     // A server that still ran would take the new line for its own.
-    private async Task AwaitSuccessorAsync(EnsembleConfig list, long number, string line)
-    {
-        var after = list.WithEntry(MemberOf(line));
-        var found = await guide.States.AskAsync(list, after);
-        var (old, address) = (MemberStates.AddressOf(number, found.Old), MemberStates.AddressOf(number, found.New));
-        if (await ProblemAsync() is null)
-            return;
-        await guide.RequireWholeAsync(list, mayHaveStopped: number);
-        guide.Say($"Stop server {number} at {old} if it still runs, and then start the new one: "
-            + "two servers must never have the same id.");
-        if (await guide.States.UntilAsync(guide.Timeout, ProblemAsync) is { } problem)
-            throw RestartGuide.Stop(problem);
-
-        async Task<string?> ProblemAsync()
-        {
-            var now = await guide.States.AskAsync(list, after);
-            return now.IfOldRuns(number)
-                ?? (now.New.GetValueOrDefault(number) is { Answers: true } ? null : $"{address} does not answer yet");
-        }
-    }
+    private Task AwaitSuccessorAsync(EnsembleConfig list, long number, string line) => guide.AwaitSuccessorAsync(
+        list, list.WithEntry(MemberOf(line)), number,
+        old => $"Stop server {number} at {old} if it still runs, and then start the new one: "
+            + "two servers must never have the same id.",
+        (address, server) => server is { Answers: true } ? null : $"{address} does not answer yet");
 
     // The leader is the last, so that leadership moves only once.
     private async Task<(long Old, string New)> NextAsync(EnsembleConfig list, IEnumerable<(long Old, string New)> left)

@@ -1,18 +1,16 @@
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Quoll.Core.Quorum;
-using Quoll.Protocol;
 using Quoll.Server.Config;
 using Quoll.Server.Host;
 using Quoll.Server.Ports;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Cli.Members;
 
 /// <summary>Finds out whether a server can open the ports of a new line or configuration.</summary>
 internal static class NewPorts
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
-
     /// <summary>True if a program on this machine listens on a client port of the configuration.</summary>
     public static bool IsClientPortTaken(ServerConfig config)
     {
@@ -41,14 +39,10 @@ internal static class NewPorts
         // If the old line has no port for clients, the new one may name the port that the server has already.
         var ports = PortsOf(old.ClientPort is null ? moved with { ClientPort = null } : moved)
             .Except(before.Members.Values.SelectMany(PortsOf));
-        var taken = new List<(long, string)>();
-        foreach (var (host, number) in ports.Where(port => !own.Contains(port.Number)))
-        {
-            if (await AcceptsAsync(host, number, stop))
-                taken.Add((moved.Id, $"{Member.InBrackets(host)}:{number}"));
-        }
-
-        return taken;
+        var added = ports.Where(port => !own.Contains(port.Number))
+            .Select(port => $"{Member.InBrackets(port.Host)}:{port.Number}").ToList();
+        var answers = await Task.WhenAll(added.Select(port => new FourLetterWord(Tls: null).AskAsync(port, null, stop)));
+        return added.Where((_, index) => answers[index].Contact == Contact.Answered).Select(port => (moved.Id, port));
     }
 
     private static IEnumerable<(string Host, int Number)> PortsOf(Member member)
@@ -61,22 +55,5 @@ internal static class NewPorts
 
         if (member.ClientPort is { } port)
             yield return (member.Addresses[0].Host, port);
-    }
-
-    private static async Task<bool> AcceptsAsync(string host, int port, CancellationToken stop)
-    {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        timeout.CancelAfter(Timeout);
-        try
-        {
-            var addresses = await HostAddresses.OfAsync(host, timeout.Token);
-            var (stream, _) = await AddressRace.OpenAsync(addresses, port, AddressRace.Delay, timeout.Token);
-            await stream.DisposeAsync();
-            return true;
-        }
-        catch (Exception e) when (e is SocketException or OperationCanceledException && !stop.IsCancellationRequested)
-        {
-            return false;
-        }
     }
 }

@@ -46,6 +46,28 @@ internal sealed class RestartGuide(Invocation invocation, TimeSpan timeout)
             throw Stop(problem);
     }
 
+    /// <summary>Waits until the old server with an id has stopped, and its successor runs.</summary>
+    /// <param name="before">The members with the old server.</param>
+    /// <param name="after">The members with its successor.</param>
+    /// <param name="id">The id of both servers.</param>
+    /// <param name="steps">Tells the operator what to do, for the old server's address.</param>
+    /// <param name="problemOf">Says what the successor still lacks; null for nothing.</param>
+    public async Task AwaitSuccessorAsync(
+        EnsembleConfig before, EnsembleConfig after, long id, Func<string, string> steps,
+        Func<string, SurveyedServer?, string?> problemOf)
+    {
+        var found = await States.AskAsync(before, after);
+        var (old, address) = (MemberStates.AddressOf(id, found.Old), MemberStates.AddressOf(id, found.New));
+        if (ProblemIn(found) is null)
+            return;
+        await RequireWholeAsync(before, mayHaveStopped: id);
+        Say(steps(old));
+        if (await States.UntilAsync(timeout, async () => ProblemIn(await States.AskAsync(before, after))) is { } problem)
+            throw Stop(problem);
+
+        string? ProblemIn(ChangedMembers now) => now.IfOldRuns(id) ?? problemOf(address, now.New.GetValueOrDefault(id));
+    }
+
     /// <summary>Waits until the operator has restarted a server and the ensemble is whole again.</summary>
     /// <param name="server">The server.</param>
     /// <param name="all">All servers.</param>

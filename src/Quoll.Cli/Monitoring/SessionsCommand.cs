@@ -36,7 +36,9 @@ internal static class SessionsCommand
         var (clients, notes, hasList) = (new List<ShellConnection>(), new List<string>(), false);
         foreach (var server in servers)
         {
-            var (found, _, refusal) = await AskAsync(server, survey, invocation);
+            var (found, _, refusal) = server.Serves
+                ? await ShellConnection.AskAsync(server, "", survey, invocation)
+                : new([], 0, EnsembleState.SilenceOf(server));
             if (refusal is not null && !showsAll)
                 throw new ShellException(string.Join('\n', survey.Failures.Values.Prepend(refusal)));
             hasList |= refusal is null && server.Serves;
@@ -52,13 +54,6 @@ internal static class SessionsCommand
         invocation.Show(
             () => Table(clients, invocation.Console), () => JsonAnswer.Array(clients, StatusCommands.ToJson));
         notes.ForEach(invocation.Console.Note);
-    }
-
-    private static async Task<ServerClients> AskAsync(SurveyedServer server, ShellSurvey survey, Invocation invocation)
-    {
-        return server.Serves
-            ? await ShellConnection.AskAsync(server, "", survey, invocation)
-            : new([], 0, EnsembleState.SilenceOf(server));
     }
 
     private static string Table(List<ShellConnection> clients, ShellConsole console)

@@ -52,8 +52,8 @@ internal static class OwnServer
             if (answer.Contact is Contact.Late or Contact.Unreached)
             {
                 throw new ShellException(
-                    $"{server} has not answered for {(invocation.Timeout ?? Patience).TotalSeconds} s, so its files may "
-                    + "lack confirmed writes. Use the files of another member, or stop this server.");
+                    $"{server} has not answered for {(invocation.Timeout ?? Patience).TotalSeconds} s, so its files "
+                    + "may lack confirmed writes. Use the files of another member, or stop this server.");
             }
 
             // The files may be a container's volume, and the address that of a server on its host.

@@ -96,7 +96,7 @@ internal sealed class TrialEnsemble(TrialPlan plan)
             do
             {
                 await Task.Delay(AsksEvery, stop);
-                answers = await ShellSurvey.AskAsync(new FourLetterWord(Tls: null), plan.Ids.Select(plan.AddressOf), stop);
+                answers = await ShellSurvey.AskAsync(words: new(Tls: null), plan.Ids.Select(plan.AddressOf), stop);
             }
             while (!answers.All(answer => answer.HasOthers));
 

@@ -25,7 +25,7 @@ internal static class OwnThread
     }
 }
 
-/// <summary>A limited number of threads, for work that may block for ever in the program's code or in a lookup.</summary>
+/// <summary>A limited number of threads, for work that may hang in the program's code or in a lookup.</summary>
 internal sealed class ThreadQuota(string name, int limit)
 {
     private int _running;

@@ -12,7 +12,7 @@ internal static class ServerDialer
 {
     private const string NoCertificate = "this client has presented no certificate, which the server may require";
 
-    /// <summary>Opens a stream to a server, by the options' <c>Connect</c> or by TCP, and adds TLS if it is set.</summary>
+    /// <summary>Opens a stream by the options' <c>Connect</c> or by TCP, and adds TLS if it is set.</summary>
     public static async ValueTask<Stream> DialAsync(
         ZooKeeperClientOptions options, ServerAddress server, CancellationToken cancellation)
     {

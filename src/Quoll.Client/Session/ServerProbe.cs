@@ -28,7 +28,7 @@ internal static class ServerProbe
     }
 }
 
-/// <summary>Asks a server whether it has a quorum (<c>isro</c>), while the client is connected to one without.</summary>
+/// <summary>Asks a server whether it has a quorum (<c>isro</c>), while the client's server has none.</summary>
 internal sealed class ReadWriteProbe(SessionHost host, ServerAddress server) : IThreadPoolWorkItem
 {
     // A failure needs no handling: the client asks the next server later.

@@ -108,7 +108,7 @@ internal sealed class StreamConnection(SessionHost host, int number, ServerAddre
             if (Host.UntilCapacityAsync() is { IsCompleted: false } room)
                 await room.WaitAsync(Ended.Token).ConfigureAwait(false);
 
-            // While data is available, this loop never waits. Without a yield, a few connections could take all threads.
+            // While data is available, this loop never waits. Without a yield, connections could take all threads.
             sinceYield += count;
             if (sinceYield < MaxBeforeYield)
                 continue;

@@ -7,7 +7,8 @@ namespace Quoll.Client.Session;
 /// </summary>
 internal sealed class TicketStep(KerberosClientLogin login, byte[] received)
 {
-    public void Begin(SessionHost host, int connection) => OwnThread.Start("Quoll Kerberos", () => Run(host, connection));
+    public void Begin(SessionHost host, int connection) =>
+        OwnThread.Start("Quoll Kerberos", () => Run(host, connection));
 
     private void Run(SessionHost host, int connection)
     {

@@ -4,7 +4,7 @@ namespace Quoll.Client.Session;
 
 /// <summary>
 /// Tokens that fire together, such as those of all holds of a session. .NET runs a token's callbacks either on the
-/// thread that cancels it, or on the pool. So a thread of the batch cancels the tokens one by one, and callers that wait
+/// thread that cancels it, or on the pool. So a thread of the batch cancels the tokens one by one, and waiting callers
 /// add further threads, because a callback may block.
 /// </summary>
 internal sealed class TokenBatch

@@ -65,7 +65,8 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
         List<Finding> findings = [.. report.Remarks.Select(text => Finding.Warn("start-warning",
             $"A simulated start, which changed no files, reported: {text}", caveat))];
         if (state.MissingLog is { } missing)
-            findings.Add(Finding.Warn("missing-log", missing, "If started now, the server would copy all data from a leader first."));
+            findings.Add(Finding.Warn("missing-log",
+                missing, "If started now, the server would copy all data from a leader first."));
         if (state.MissingWrite is { } write)
         {
             findings.Add(Finding.Warn("missing-writes",
@@ -187,7 +188,8 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
         {
             const string Effect =
                 "The server can start without these files, but quoll history and quoll restore need them.";
-            return [Finding.Fault("history-unusable", $"The older transaction logs cannot be replayed: {e.Message}", Effect)];
+            return [Finding.Fault("history-unusable",
+                $"The older transaction logs cannot be replayed: {e.Message}", Effect)];
         }
     }
 

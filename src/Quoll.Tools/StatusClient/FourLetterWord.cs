@@ -11,7 +11,7 @@ namespace Quoll.Tools.StatusClient;
 /// <summary>A server's answer to a four-letter word; or null, and why there is none.</summary>
 internal readonly record struct WordAnswer(Contact Contact, string? Text, string Why)
 {
-    /// <summary>After a failed handshake: says that the server's certificate has expired, or is not valid yet.</summary>
+    /// <summary>After a failed handshake: says that the certificate has expired, or is not valid yet.</summary>
     public string? Invalidity { get; init; }
 
     /// <summary>The TLS handshake was completed.</summary>
@@ -36,7 +36,8 @@ internal sealed record FourLetterWord(Func<SslClientAuthenticationOptions>? Tls)
     /// <summary>Returns why the caller refuses the server after the handshake; null if it accepts the server.</summary>
     public Func<CancellationToken, Task<string?>>? AfterHandshake { get; init; }
 
-    public async Task<WordAnswer> AskAsync(string server, string word, CancellationToken stop)
+    /// <summary>Without a word, this only checks that the port accepts a connection.</summary>
+    public async Task<WordAnswer> AskAsync(string server, string? word, CancellationToken stop)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
         end.CancelAfter(Limit);
@@ -44,6 +45,8 @@ internal sealed record FourLetterWord(Func<SslClientAuthenticationOptions>? Tls)
         try
         {
             await using var plain = await ConnectAsync(server, end.Token);
+            if (word is null)
+                return new(Contact.Answered, "", "");
             isConnected = true;
             await using var stream = await SecureAsync(plain, server, seen => invalidity = seen, end.Token);
             (isSecured, invalidity) = (Tls is not null, null);

@@ -142,8 +142,8 @@ internal sealed class EnsembleState(
 
     private Finding? FaultOf(SurveyedServer server) => server switch
     {
-        { Role: ServerRole.Silent, IsAsked: true } =>
-            Finding.Fault(server.Contact == Contact.Late ? "late-answer" : "no-answer", SilenceOf(server)!, AdviceOnSilence(server)),
+        { Role: ServerRole.Silent, IsAsked: true } => Finding.Fault(
+            server.Contact == Contact.Late ? "late-answer" : "no-answer", SilenceOf(server)!, AdviceOnSilence(server)),
         { Conflict: { } conflict } => Finding.Fault("conflict", $"{server.Name}: {conflict}", ConflictText.Advice),
         { Role: ServerRole.None } when HasQuorum == true =>
             Finding.Fault("not-joined", $"{server.Name} has not joined the quorum.",

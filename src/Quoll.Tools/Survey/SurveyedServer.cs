@@ -6,7 +6,7 @@ using Quoll.Tools.StatusClient;
 
 namespace Quoll.Tools.Survey;
 
-/// <summary>All that is known about one server: its answer to <c>srvr</c>, and those to any further questions.</summary>
+/// <summary>All that is known about one server: its answer to <c>srvr</c>, and to any further questions.</summary>
 /// <param name="Name">Its address as host:port, or its id if it has no known address.</param>
 /// <param name="Contact">How the question has ended.</param>
 /// <param name="Why">The reason for a missing answer; empty if there is one.</param>
@@ -83,7 +83,7 @@ internal sealed record SurveyedServer(string Name, Contact Contact, string Why =
 
     public ServerFault? Fault => Faults.FirstOrDefault();
 
-    /// <summary>Why the server stays out of its ensemble; null unless its history conflicts with the leader's.</summary>
+    /// <summary>Why the server stays out; null unless its history conflicts with the leader's.</summary>
     public string? Conflict => Fields.GetValueOrDefault(ConflictText.Field) ?? Report?.Conflict;
 
     /// <summary>Only for output: the mode that it reports, or why it has none.</summary>
@@ -105,7 +105,7 @@ internal sealed record SurveyedServer(string Name, Contact Contact, string Why =
     public long? Logged => Hex(Field("Logged")) ?? Zxid;
 
     /// <summary>The number of packets that it had received when it answered <c>srvr</c>.</summary>
-    public long? Received => long.TryParse(Field("Received"), CultureInfo.InvariantCulture, out var count) ? count : null;
+    public long? Received => long.TryParse(Field("Received"), CultureInfo.InvariantCulture, out var sum) ? sum : null;
 
     /// <summary>Its load and size, from the most exact answer that it has given.</summary>
     public ServerAnswer Load => Report?.Server ?? ServerAnswer.FromWords(this);
@@ -132,7 +132,7 @@ internal sealed record SurveyedServer(string Name, Contact Contact, string Why =
 
     /// <summary>The links as the leader among these servers has reported them.</summary>
     public static VoterLinks LinksOf(IEnumerable<SurveyedServer> servers) =>
-        servers.FirstOrDefault(each => each.Leads) is { } leader ? new(leader.Id, leader.BrokenLinks) : VoterLinks.Unknown;
+        servers.FirstOrDefault(each => each.Leads) is { } one ? new(one.Id, one.BrokenLinks) : VoterLinks.Unknown;
 
     public string Field(string name) => Fields.GetValueOrDefault(name, "");
 

@@ -58,7 +58,8 @@ public sealed class InheritedAclTests
         await shell.DoAsync("setAcl", "/apps", "world:anyone:r");
         var findings = (await shell.DoAsync("doctor", "-o", "json", PatientQuestions.Option))
             .Select(line => JsonElement.Parse(line))
-            .Select(finding => (Code: $"{finding.GetProperty("code")}", What: $"{finding.GetProperty("what")}")).ToList();
+            .Select(finding => (Code: $"{finding.GetProperty("code")}", What: $"{finding.GetProperty("what")}"))
+            .ToList();
         Assert.Contains(findings, each => each.What.StartsWith("Not checked: whether /apps/a", Ordinal));
         Assert.All(findings, each => Assert.True(each.Code is "ok" or "not-checked" || MachineLoad.Causes(each.Code)));
 

@@ -9,7 +9,7 @@ using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Sessions;
 
-/// <summary>Programs that block their thread pool, or lack memory. <see cref="BurdenedProgram"/> has their checks.</summary>
+/// <summary>Programs that block their pool, or lack memory. <see cref="BurdenedProgram"/> has their checks.</summary>
 [Trait("server", "Quoll")]
 public sealed class BurdenedHostTests
 {

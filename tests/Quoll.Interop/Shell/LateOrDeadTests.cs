@@ -123,7 +123,7 @@ public sealed class LateOrDeadTests : IDisposable
     {
         var (actual, printed) = await shell.RunAsync(command);
         var output = string.Join('\n', printed);
-        Assert.True(actual == code && output.Contains(text, StringComparison.Ordinal), $"{command[0]}: {actual}\n{output}");
+        Assert.True(actual == code && output.Contains(text, StringComparison.Ordinal), $"{actual}\n{output}");
         return output;
     }
 

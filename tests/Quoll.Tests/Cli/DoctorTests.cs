@@ -171,7 +171,8 @@ public class DoctorTests
     [InlineData("clientPort=2181", false)]
     public void An_admin_port_that_is_also_a_client_port_is_a_fault(string lines, bool isFault)
     {
-        var settings = lines.Split(' ').Select(line => line.Split('=')).Select(pair => KeyValuePair.Create(pair[0], pair[1]));
+        var settings = lines.Split(' ').Select(line => line.Split('='))
+            .Select(pair => KeyValuePair.Create(pair[0], pair[1]));
         var config = new ConfigSource(null, [.. settings], _ => null).Read().Config!;
 
         Assert.Equal(
@@ -194,7 +195,7 @@ public class DoctorTests
 
     private static IEnumerable<Finding> Judge(string answer)
     {
-        var server = SurveyedServer.Parse("zk1:2181", "Mode: standalone") with { Numbers = MonitorNumbers.Parse(answer) };
+        var server = SurveyedServer.Parse("zk1:2181", "Mode: leader") with { Numbers = MonitorNumbers.Parse(answer) };
         return new EnsembleState([server]).Findings.Select(each => each.Finding);
     }
 }

@@ -16,7 +16,7 @@ public sealed class TopViewTests
         var now = new TopSample(
             TimeSpan.FromSeconds(12),
             State(
-                Server("a:1", "leader", 300, 9), Server("b:1", "follower", 50, 7), new SurveyedServer("c:1", Contact.Refused, "")),
+                Server("a:1", "leader", 300, 9), Server("b:1", "follower", 50, 7), new("c:1", Contact.Refused)),
             [Client("a:1", "10.0.0.1:5", "0x1", 900), Client("a:1", "10.0.0.2:6", "0x2", 207)]);
 
         Assert.Equal(

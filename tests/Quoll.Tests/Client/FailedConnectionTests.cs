@@ -19,7 +19,8 @@ public sealed class FailedConnectionTests
             Connect = (_, _, _) => new(sent),
         };
 
-        await Assert.ThrowsAsync<IOException>(() => ServerDialer.DialAsync(options, new("zk1.org", 1), default).AsTask());
+        await Assert.ThrowsAsync<IOException>(
+            () => ServerDialer.DialAsync(options, new("zk1.org", 1), default).AsTask());
 
         Assert.Null(shared.TargetHost);
         Assert.True(sent.ToArray().AsSpan().IndexOf("zk1.org"u8) > 0);
