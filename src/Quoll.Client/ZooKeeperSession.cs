@@ -143,7 +143,7 @@ public sealed class ZooKeeperSession
                 return;
             SessionHold[] holds = [.. _holds];
             _holds.Clear();
-            _lapse = new TokenBatch(Callbacks, [.. holds.Select(hold => hold.Source), _lease]);
+            _lapse = new TokenBatch(Callbacks, [_lease, .. holds.Select(hold => hold.Source)], Margin);
             foreach (var hold in holds)
                 hold.Lapse = _lapse;
             _hasLapsed = true;
@@ -181,7 +181,7 @@ public sealed class ZooKeeperSession
     private void FireEndedAfter(Task callbacks)
     {
         callbacks.Wait(WaitTimeout);
-        new TokenBatch(Callbacks, [_ended]).Cancel();
+        new TokenBatch(Callbacks, [_ended], Margin).Cancel();
     }
 
     internal void Forget(SessionHold hold)

@@ -93,8 +93,10 @@ internal sealed class ReadWindow
         try
         {
             var result = await read(item).ConfigureAwait(false);
+
+            // A backlog of the pool says nothing about the link.
             if (share.IsSized)
-                Adapt(share.BytesAhead, options.TimeProvider.GetElapsedTime(sentAt), options);
+                Adapt(share.BytesAhead, options.TimeProvider.GetElapsedTime(sentAt) - share.Client.PoolDelay, options);
             return result;
         }
         finally
@@ -107,7 +109,7 @@ internal sealed class ReadWindow
     private void Adapt(long bytes, TimeSpan took, ZooKeeperClientOptions options)
     {
         var timeout = options.RequestTimeout < options.SessionTimeout ? options.RequestTimeout : options.SessionTimeout;
-        var factor = Math.Min(timeout * PartOfTimeout / took.Duration(), MaxGrowth);
+        var factor = took > TimeSpan.Zero ? Math.Min(timeout * PartOfTimeout / took, MaxGrowth) : MaxGrowth;
         var inTime = Math.Clamp((long)(bytes * factor), MinLimit, MaxBytes);
         lock (_gate)
             _limit = factor < 1 ? inTime : Math.Max(_limit, inTime);

@@ -9,7 +9,7 @@ namespace Quoll.Client.Session;
 /// </summary>
 internal sealed class TokenBatch
 {
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinPatience = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan AddThreadEvery = TimeSpan.FromMilliseconds(2);
     private static readonly ThreadQuota Threads = new("Quoll callbacks", limit: 64);
 
@@ -20,15 +20,22 @@ internal sealed class TokenBatch
     private readonly CancellationTokenSource[] _sources;
     private readonly TaskCompletionSource _finished = new();
     private readonly long _start = Stopwatch.GetTimestamp();
-    private long _lastProgress = Stopwatch.GetTimestamp();
+    private readonly TimeSpan _patience;
     private volatile bool _areCancelled;
     private int _taken;
     private int _done;
 
     /// <summary>With <see cref="CallbackPlace.OwnThreads"/>, no token fires before <see cref="Cancel"/>.</summary>
-    public TokenBatch(Callbacks callbacks, CancellationTokenSource[] sources)
+    /// <param name="callbacks">Runs the callbacks.</param>
+    /// <param name="sources">The tokens, in their order.</param>
+    /// <param name="margin">
+    /// Another client may have the locks after this time. So before it is over, the batch cancels all remaining tokens,
+    /// and leaves their callbacks to the pool.
+    /// </param>
+    public TokenBatch(Callbacks callbacks, CancellationTokenSource[] sources, TimeSpan margin)
     {
         (_callbacks, _sources) = (callbacks, sources);
+        _patience = margin * 0.75 > MinPatience ? margin * 0.75 : MinPatience;
         if (callbacks.Place == CallbackPlace.OwnThreads)
             return;
         FireRestAtOnce();
@@ -41,19 +48,12 @@ internal sealed class TokenBatch
     /// <summary>Completes after the last callback.</summary>
     public Task Finished => _finished.Task;
 
-    /// <summary>
-    /// True if callbacks block, so that the pool must take the rest. In a pool with a backlog they might never run, so
-    /// the batch then continues as long as it makes progress.
-    /// </summary>
-    private bool IsOverdue => MaxDelay
-        < Stopwatch.GetElapsedTime(ThreadPool.PendingWorkItemCount == 0 ? _start : Volatile.Read(ref _lastProgress));
-
     /// <summary>Returns when all tokens are cancelled. Their callbacks may still run. Any thread may call it.</summary>
     public void Cancel()
     {
         while (!_areCancelled)
         {
-            if (IsOverdue)
+            if (Stopwatch.GetElapsedTime(_start) > _patience)
                 FireRestAtOnce();
             else if (Volatile.Read(ref _taken) < _sources.Length)
                 Threads.TryStart(Run);
@@ -71,7 +71,6 @@ internal sealed class TokenBatch
         _isCallbackThread = true;
         while (TryTake() is { } source)
         {
-            Volatile.Write(ref _lastProgress, Stopwatch.GetTimestamp());
             _callbacks.FireHere(source);
             OnDone();
         }

@@ -53,6 +53,7 @@ public sealed class BurdenedHostTests
 
     [Theory]
     [InlineData(nameof(BurdenedProgram.LoseLease))]
+    [InlineData(BurdenedProgram.OwnClock)]
     [InlineData(nameof(BurdenedProgram.JamCallbacks))]
     public async Task Beside_a_blocked_pool_and_blocking_callbacks_all_tokens_fire_if_the_server_freezes(string scene)
     {

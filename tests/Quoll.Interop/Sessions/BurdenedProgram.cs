@@ -6,10 +6,15 @@ using Quoll.Recipes;
 namespace Quoll.Interop.Sessions;
 
 /// <summary>Runs in its own process: holds a lock while it blocks its thread pool, or lacks memory.</summary>
+#pragma warning disable CA1001 // The process ends with the scene, and a blocked pool could not close the client.
 internal sealed class BurdenedProgram
+#pragma warning restore CA1001
 {
     /// <summary>The argument that starts this program instead of the tests.</summary>
     public const string Verb = "burden-a-client";
+
+    /// <summary>The scene <see cref="LoseLease"/>, with a clock whose timers need the pool.</summary>
+    public const string OwnClock = nameof(OwnClock);
 
     public const int LargeWrites = 20;
 
@@ -34,7 +39,7 @@ internal sealed class BurdenedProgram
         {
             nameof(Resume) => (120, (Action<BurdenedProgram>)(program => program.Resume())),
             nameof(PileUpReplies) => (18, program => program.PileUpReplies()),
-            nameof(LoseLease) => (4, program => program.LoseLease()),
+            nameof(LoseLease) or OwnClock => (12, program => program.LoseLease()),
             nameof(JamCallbacks) => (4, program => program.JamCallbacks()),
             _ => (120, program => program.ReadTooMuch()),
         };
@@ -43,6 +48,10 @@ internal sealed class BurdenedProgram
             ConnectionString = address,
             SessionTimeout = TimeSpan.FromSeconds(seconds),
             RequestTimeout = TimeSpan.FromMinutes(2),
+
+            // On a slow machine, thousands of callbacks need more than the default.
+            LeaseMargin = scene is nameof(LoseLease) or OwnClock ? TimeSpan.FromSeconds(5) : null,
+            TimeProvider = scene == OwnClock ? new PlainClock() : TimeProvider.System,
             Tls = tlsFiles is [var trust, var own] ? ZooKeeperClientOptions.TlsFromPemFiles(trust, own) : null,
         });
         play(program);
@@ -90,7 +99,7 @@ internal sealed class BurdenedProgram
     public void LoseLease()
     {
         var session = _held.Session;
-        HoldWithBlockingCallbacks(10);
+        HoldWithBlockingCallbacks(10, Timeout.InfiniteTimeSpan);
         CancellationToken[] tokens =
             [_held.Lost, session.Lease, session.Ended, .. Enumerable.Range(0, 4096).Select(_ => session.Hold().Lost)];
         var linked = Array.ConvertAll(tokens, token => CancellationTokenSource.CreateLinkedTokenSource(token));
@@ -100,9 +109,10 @@ internal sealed class BurdenedProgram
 
     public void JamCallbacks()
     {
-        var tokens = HoldWithBlockingCallbacks(200);
+        // These callbacks would keep 64 threads busy for minutes.
+        var tokens = HoldWithBlockingCallbacks(20_000, TimeSpan.FromSeconds(0.9));
         BlockPool();
-        SpinWait.SpinUntil(() => Array.TrueForAll(tokens, token => token.IsCancellationRequested));
+        SpinWait.SpinUntil(() => tokens[^1].IsCancellationRequested);
         var names = Directory.GetDirectories("/proc/self/task").Select(NameOf);
         Assert.InRange(names.Count(name => name == "Quoll callbacks"), 0, 64);
 
@@ -136,14 +146,14 @@ internal sealed class BurdenedProgram
 
     private static void Say(string step) => Console.WriteLine($"ok {step}");
 
-    private CancellationToken[] HoldWithBlockingCallbacks(int count)
+    private CancellationToken[] HoldWithBlockingCallbacks(int count, TimeSpan each)
     {
         var tokens = Enumerable.Range(0, count).Select(_ => _held.Session.Hold().Lost).ToArray();
 
         // If the machine has stalled and the lease is over, Register runs the callback on this thread.
         var main = Thread.CurrentThread;
         foreach (var token in tokens)
-            token.Register(() => _ = Thread.CurrentThread == main || Released.WaitOne());
+            token.Register(() => _ = Thread.CurrentThread == main || Released.WaitOne(each));
         return tokens;
     }
 
@@ -154,4 +164,6 @@ internal sealed class BurdenedProgram
             ThreadPool.QueueUserWorkItem(_ => Released.WaitOne());
         Say("blocked");
     }
+
+    private sealed class PlainClock : TimeProvider;
 }

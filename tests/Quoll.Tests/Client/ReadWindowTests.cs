@@ -117,6 +117,26 @@ public sealed class ReadWindowTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_reply_that_waits_for_the_pool_does_not_shrink_the_window()
+    {
+        var answered = new TaskCompletionSource<IThreadPoolWorkItem>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var client = _zk.CreateClient(options => options with
+        {
+            Schedule = item => (item is GetRequest ? answered.SetResult : options.Schedule!)(item),
+        });
+        var (window, share) = (client.ReadWindow, new ReadWindow.Share(client, 20_000));
+        Assert.True(window.TryTake(share));
+        var read = window.RunAsync(share, path => client.GetAsync(path, Token).AsTask(), "/");
+        var caller = await answered.Task.WaitAsync(Timeout, Token);
+
+        _clock.Advance(TimeSpan.FromSeconds(10));
+        caller.Execute();
+        await read;
+
+        Assert.All(Enumerable.Range(0, 10), _ => Assert.True(window.TryTake(new(client, 20_000))));
+    }
+
+    [Fact]
     public async Task Reads_leave_three_quarters_of_the_pending_requests_to_the_program()
     {
         await using var client = _zk.CreateClient(options => options with { MaxPendingRequests = 40 });
