@@ -6,7 +6,6 @@ using Quoll.Admin.Shapes;
 using Quoll.Core.Access;
 using Quoll.Server.Config;
 using Quoll.Server.Status;
-using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 using Member = Quoll.Core.Quorum.Member;
 

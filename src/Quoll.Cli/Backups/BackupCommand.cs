@@ -5,7 +5,6 @@ using Quoll.Protocol;
 using Quoll.Server.Files;
 using Quoll.Storage;
 using Quoll.Tools.Backups;
-using Quoll.Tools.StatusClient;
 
 namespace Quoll.Cli.Backups;
 

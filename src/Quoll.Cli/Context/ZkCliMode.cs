@@ -41,7 +41,7 @@ internal sealed class ZkCliMode
         var (options, rest) = SplitOptions(words);
         if (rest is ["-server" or "-timeout" or "-client-configuration"])
         {
-            await Console.Error.WriteLineAsync($"Error: no argument found for option {rest[0]}");
+            await Console.Error.WriteLineAsync($"Error: no argument found for option {rest[0]}".AsMemory(), stop);
             return ExitCode.Refused;
         }
 

@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Quoll.Core.Quorum;
 using Quoll.Protocol;
 using Quoll.Protocol.Platform;
@@ -10,7 +9,6 @@ using Quoll.Server.Ports;
 using Quoll.Server.Tls;
 using Quoll.Storage;
 using Quoll.Tools.Findings;
-using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Doctor;

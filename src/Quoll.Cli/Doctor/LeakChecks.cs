@@ -1,6 +1,5 @@
 using Quoll.Admin.Shapes;
 using Quoll.Tools.Findings;
-using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Doctor;

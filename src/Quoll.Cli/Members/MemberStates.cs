@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Quoll.Client;
 using Quoll.Core.Quorum;
 using Quoll.Protocol;
-using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Members;

@@ -1,5 +1,4 @@
 using Quoll.Core.Quorum;
-using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Members;

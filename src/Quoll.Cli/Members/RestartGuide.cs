@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Quoll.Core.Quorum;
-using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Members;

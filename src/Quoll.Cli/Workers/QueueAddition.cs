@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Quoll.Cli.Backups;
 using Quoll.Client;
 using Quoll.Protocol;
 using Quoll.Recipes;

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Quoll.Cli.Backups;
 using Quoll.Client;
 
 namespace Quoll.Cli;

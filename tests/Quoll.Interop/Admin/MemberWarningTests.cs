@@ -5,6 +5,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Quoll.Client;
+using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
 using Quoll.Tools.StatusClient;
 

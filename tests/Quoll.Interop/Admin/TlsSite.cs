@@ -5,7 +5,6 @@ using Quoll.Client;
 using Quoll.Interop.Security;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
-using Quoll.Tools.StatusClient;
 
 namespace Quoll.Interop.Admin;
 

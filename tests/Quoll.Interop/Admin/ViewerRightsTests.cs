@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Quoll.Client;
 using Quoll.Protocol;
-using Quoll.Tools.StatusClient;
 
 namespace Quoll.Interop.Admin;
 

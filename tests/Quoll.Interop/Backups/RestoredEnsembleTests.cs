@@ -4,7 +4,6 @@ using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
 using Quoll.Protocol;
 using Quoll.Tools.Backups;
-using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 
 namespace Quoll.Interop.Backups;

@@ -2,7 +2,6 @@ using Quoll.Client;
 using Quoll.Interop.Ensembles;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
-using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 
 namespace Quoll.Interop.Disk;

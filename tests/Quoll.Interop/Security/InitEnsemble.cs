@@ -5,7 +5,6 @@ using Quoll.Cli;
 using Quoll.Client;
 using Quoll.Interop.Clients;
 using Quoll.Interop.Servers;
-using Quoll.Tools.StatusClient;
 
 namespace Quoll.Interop.Security;
 

@@ -1,6 +1,5 @@
 using Quoll.Cli.Members;
 using Quoll.Core.Quorum;
-using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 

@@ -1,7 +1,6 @@
 using Quoll.Cli;
 using Quoll.Cli.Members;
 using Quoll.Core.Quorum;
-using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 
 namespace Quoll.Tests.Cli;

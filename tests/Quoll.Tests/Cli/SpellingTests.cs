@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Quoll.Cli;
-using Quoll.Cli.Backups;
 
 namespace Quoll.Tests.Cli;
 

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Quoll.Cli.Members;
 using Quoll.Core.Quorum;
 using Quoll.Tools.Findings;
-using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 
 namespace Quoll.Tests.Cli;

@@ -1,5 +1,4 @@
 using Quoll.Cli.Members;
-using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 
 namespace Quoll.Tests.Cli;

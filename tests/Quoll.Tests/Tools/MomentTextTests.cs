@@ -1,6 +1,5 @@
 using System.Globalization;
 using Quoll.Cli;
-using Quoll.Cli.Backups;
 using Quoll.Tools.Backups;
 
 namespace Quoll.Tests.Tools;
