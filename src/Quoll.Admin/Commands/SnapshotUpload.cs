@@ -31,7 +31,8 @@ internal sealed class SnapshotUpload(DataDirectory directory)
                 throw new InvalidDataException($"{mismatch}. To restore anyway, use quoll restore --ignore-digests.");
             var (last, now) = (state.LastZxid, DateTimeOffset.UtcNow);
             var promised = new EpochFiles(directory.Disk, directory.Snapshots).Read(own).Accepted;
-            RestoredDirectory.Renew(state, Zxid.OfEpoch(promised), now);
+            var record = RestoredDirectory.Renew(state, Zxid.OfEpoch(promised), now);
+            new MemberNotes(directory.Disk, _folder).Save(MemberNotes.History, record);
             var staging = Directory.CreateDirectory(Path.Combine(_folder, "unchecked")).FullName;
             Release(RestoredDirectory.WriteSnapshot(state, staging, now), maxRecord);
             return last;

@@ -1,3 +1,4 @@
+using System.Text;
 using Quoll.Core.Zab;
 using Quoll.Server.Config;
 using Quoll.Storage;
@@ -5,8 +6,9 @@ using Quoll.Storage;
 namespace Quoll.Server.Files;
 
 /// <summary>
-/// A snapshot from the admin server that replaces the history at the next start. It waits in the folder <c>quoll.restore</c>, and the
-/// history goes to a folder <c>aside</c>. Each step can be repeated after a crash.
+/// A snapshot from the admin server that replaces the history at the next start. It waits in the folder
+/// <c>quoll.restore</c> with its <see cref="HistoryRecord"/>, and the history goes to a folder <c>aside</c>. Each step
+/// can be repeated after a crash.
 /// </summary>
 internal sealed class PendingRestore(DataDirectory directory)
 {
@@ -24,7 +26,8 @@ internal sealed class PendingRestore(DataDirectory directory)
             new NewestLogFile(disk, directory.Snapshots, directory.Logs).Forget();
             new HistoryFiles(disk, directory.Snapshots, directory.Logs, LimitSettings.MaxRecordSize).KeepOnly(null, aside);
             var notes = new MemberNotes(disk, directory.Snapshots);
-            notes.Save(MemberNotes.History, []);
+            var record = new MemberNotes(disk, Folder).Read(MemberNotes.History);
+            notes.Save(MemberNotes.History, Encoding.UTF8.GetBytes(record ?? ""));
             notes.Save(MemberNotes.Alone, []);
             disk.Rename(path, Path.Combine(directory.Snapshots, Path.GetFileName(path)));
             disk.SyncDirectory(directory.Snapshots);
