@@ -35,7 +35,12 @@ internal static class LeaderCommand
                 }
 
                 await requests.RequestAsync(members[leader], MaintenanceAction.HandOver, next);
-                await UntilLeadsAsync(invocation, requests.States, next, target);
+                var known = members.Where(member => member.Value.Answers).ToList();
+                await UntilLeadsAsync(next, leader, async () =>
+                {
+                    var answers = await requests.States.AskAsync(known.Select(member => member.Value.Name));
+                    return [.. known.Where((_, index) => answers[index].Leads).Select(member => member.Key)];
+                }, invocation.Stop);
                 leader = next;
             }
 
@@ -56,18 +61,18 @@ internal static class LeaderCommand
             var several => throw new ShellException($"Servers {string.Join(" and ", several)} both claim to lead."),
         };
 
-    private static async Task UntilLeadsAsync(Invocation invocation, MemberStates states, long id, SurveyedServer target)
+    internal static async Task UntilLeadsAsync(long id, long former, Func<Task<long[]>> ask, CancellationToken stop)
     {
         var start = Stopwatch.GetTimestamp();
-        while (await states.AskAsync([target.Name]) is not [{ Leads: true }])
+        while (await ask() is var leaders && !leaders.Contains(id))
         {
-            if (Stopwatch.GetElapsedTime(start) > Timeout)
+            if ((leaders is [var other] && other != former) || Stopwatch.GetElapsedTime(start) > Timeout)
             {
-                throw new ShellException(
-                    $"The handover began, but server {id} has not become the leader. The servers' logs say why.");
+                var outcome = leaders is [var one] ? $"server {one} leads, not {id}" : $"server {id} does not lead";
+                throw new ShellException($"The handover began, but {outcome}. The servers' logs say why.");
             }
 
-            await Task.Delay(Pause, invocation.Stop);
+            await Task.Delay(Pause, stop);
         }
     }
 }

@@ -6,7 +6,7 @@ namespace Quoll.Core.Zab;
 internal enum HandoverPhase
 {
     /// <summary>
-    /// The leader takes no more requests, and waits until its proposals are committed and on the disks.
+    /// The leader takes no more requests, and waits until its proposals are committed, and on the successor's disk.
     /// </summary>
     Draining,
 
@@ -39,7 +39,11 @@ internal sealed class Handover(Leader leader, Successors successors, long? wante
 
     private Proposals Proposals => leader.Proposals;
 
-    private bool IsCommitted => Proposals.Committed == Proposals.Last && Proposals.Synced == Proposals.Last;
+    // This server's disk does not count: a quorum has the history, and no role begins here before the log is synced.
+    private bool IsCommitted => Proposals.Committed == Proposals.Last;
+
+    // A change is answered when it is applied, which sometimes has to wait for this server's log.
+    private bool IsAnswered => IsCommitted && Proposals.Count == 0;
 
     public void Advance(Instant now)
     {
@@ -49,7 +53,7 @@ internal sealed class Handover(Leader leader, Successors successors, long? wante
             case HandoverPhase.Draining when leader.Ended is not null:
                 Finish();
                 break;
-            case HandoverPhase.Draining when isLate || (IsCommitted && !leader.Learners.Exists(IsAwaited)):
+            case HandoverPhase.Draining when isLate || (IsAnswered && !leader.Learners.Exists(IsAwaited)):
                 EndEpoch(now);
                 break;
             case HandoverPhase.Announced when isLate || !leader.Learners.Exists(IsListening):

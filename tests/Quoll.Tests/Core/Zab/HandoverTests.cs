@@ -28,6 +28,51 @@ public sealed class HandoverTests
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_leader_hands_over_while_its_own_disk_lacks_confirmed_writes(bool crashes)
+    {
+        using var ensemble = Serves();
+        var client = ensemble.Client(2);
+        ensemble.HangDisk(3);
+        Assert.Equal(ErrorCode.Ok, ensemble.Ask(client, Ask.Create("/a")));
+
+        HandOver(ensemble, 3, 1);
+
+        Assert.Equal(ErrorCode.Ok, ensemble.Ask(client, Ask.Create("/b")));
+        Assert.False(ensemble[3].Peer.Serves);
+        if (crashes)
+            ensemble.Crash(3);
+        ensemble.RepairDisk(3);
+        if (crashes)
+            ensemble.Start(3);
+        ensemble.Run();
+        Assert.NotNull(ensemble[1].Peer.LeadsInEpoch);
+        Assert.Equal(["/a", "/b"], ensemble.AssertSame());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_leader_that_answers_only_from_its_log_waits_for_its_disk_and_then_names_the_successor(bool hangs)
+    {
+        using var ensemble = Serves(options => options with { KeepsConnections = false });
+        var client = ensemble.Client(3);
+        ensemble[3].Do(peer => peer.StopAnsweringAhead());
+        ensemble.HangDisk(3);
+        client.Send(Ask.Create("/a"));
+
+        ensemble[3].Do(peer => Assert.Null(peer.HandOver(1)));
+        ensemble.Run(100);
+        if (!hangs)
+            ensemble.RepairDisk(3);
+        ensemble.Run(PeerOptions.DefaultLeaderTimeout + 400);
+
+        Assert.Equal(hangs ? 0 : 1, client.Replies.Count);
+        Assert.NotNull(ensemble[1].Peer.LeadsInEpoch);
+    }
+
+    [Theory]
     [InlineData(3, "server 3 is already the leader")]
     [InlineData(4, "server 4 is not a voter")]
     [InlineData(9, "server 9 is not a voter")]
