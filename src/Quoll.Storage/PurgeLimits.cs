@@ -11,6 +11,11 @@ namespace Quoll.Storage;
 /// <param name="LastBackup">The time of the last backup, if another one is expected soon.</param>
 internal readonly record struct PurgeLimits(DateTime FirstStart, bool KeepsArchive, DateTime? LastBackup)
 {
+    /// <summary>
+    /// Apache's server may have written any of the files, so all snapshots after the basis stay with its logs.
+    /// </summary>
+    public bool KeepsLaterSnapshots { get; init; }
+
     public bool IsArchived(string path) => KeepsArchive && File.GetLastWriteTimeUtc(path) < FirstStart;
 
     /// <summary>

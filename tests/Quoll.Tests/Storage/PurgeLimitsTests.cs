@@ -43,6 +43,15 @@ public sealed class PurgeLimitsTests : IDisposable
         Assert.Equal(["log.11", "log.21", "log.31", "log.41", "snapshot.20", "snapshot.40"], NamesIn(_folder));
     }
 
+    [Fact]
+    public void If_Apache_may_have_written_the_files_all_snapshots_after_that_one_stay_too()
+    {
+        Purge(new(default, KeepsArchive: false, Start.AddSeconds(0x28)) { KeepsLaterSnapshots = true });
+
+        Assert.Equal(
+            ["log.11", "log.21", "log.31", "log.41", "snapshot.20", "snapshot.30", "snapshot.40"], NamesIn(_folder));
+    }
+
     // This disk reports no free space.
     [Fact]
     public void Nothing_stays_for_a_backup_if_the_disk_has_little_room()
