@@ -29,6 +29,44 @@ public sealed class ServiceManagerTests
         await stop;
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_full_queue_of_the_service_manager_delays_the_first_report_and_blocks_no_stop(bool readsLater)
+    {
+        using var directory = new TempDirectory();
+        var address = new UnixDomainSocketEndPoint(directory.File("notify"));
+        using var manager = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+        manager.Bind(address);
+        Fill(address);
+        var environment = new Dictionary<string, string> { ["NOTIFY_SOCKET"] = directory.File("notify") };
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, environment);
+
+        for (var last = ""; readsLater && last != "READY=1";)
+            last = await ReceiveAsync(manager);
+        Fill(address);
+
+        Assert.Equal(0, await server.StopAsync());
+    }
+
+    // Each message has its own socket, because a sender's buffer can be full before the receiver's queue is.
+    private static void Fill(UnixDomainSocketEndPoint manager)
+    {
+        try
+        {
+            while (true)
+            {
+                using var sender = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+                sender.Blocking = false;
+                sender.SendTo("other"u8, manager);
+            }
+        }
+        catch (SocketException e) when (e.SocketErrorCode == SocketError.WouldBlock)
+        {
+            // The queue is full.
+        }
+    }
+
     private static async Task<string> ReceiveAsync(Socket manager)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
