@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using Quoll.Core.Roles;
 using Quoll.Hosting;
@@ -27,6 +28,8 @@ internal sealed class StartMarkers(ServerConfig config, ServerFiles files)
     public void ThrowIfRefused(StartState state)
     {
         var (directory, list) = (config.Storage.DataDir, config.Quorum.DynamicFile ?? config.File);
+
+        // With a default case, a new refusal without a message would let the server start.
         var refusal = state switch
         {
             StartState.RefusedNotAlone =>
@@ -45,7 +48,11 @@ internal sealed class StartMarkers(ServerConfig config, ServerFiles files)
                 + "voter. Alone, this server would grant locks that clients of the others hold. Restore the server.N "
                 + "entries. If the other servers are down and stay down, or this directory is a copy, set "
                 + "runAlone=true",
-            _ => null,
+            StartState.RefusedWithoutLog or StartState.RefusedTornLog or StartState.RefusedShortLog =>
+                throw new UnreachableException($"{nameof(StartDecision)} has let a server start in the state {state}"),
+            StartState.Ready or StartState.New or StartState.DeclaredNew or StartState.NewOrLost
+                or StartState.LostUnlessAllAreEmpty or StartState.LostMember or StartState.LostDisk
+                or StartState.LostLog or StartState.Damaged => null,
         };
         if (refusal is not null)
             throw new StorageException(refusal);
