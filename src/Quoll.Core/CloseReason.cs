@@ -15,6 +15,7 @@ internal enum CloseReason
     WrongPassword,
     NoSession,
     HalfClosed,
+    Abandoned,
     ClientAhead,
 
     // Invalid requests and logins

@@ -20,7 +20,7 @@ internal sealed class ReachedStates
         CloseReason.ConnectionsFull, CloseReason.ShedForMemory, CloseReason.TooManyWatches,
         CloseReason.RepliesOverLimit, CloseReason.NoMemoryForReplies,
         CloseReason.UnfinishedRequest, CloseReason.NoMemoryForRequest, CloseReason.HalfClosed,
-        CloseReason.StalledReader,
+        CloseReason.StalledReader, CloseReason.Abandoned,
     ];
 
     /// <summary>The states that are counted. The reasons of the real server's sockets cannot occur here.</summary>

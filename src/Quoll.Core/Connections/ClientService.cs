@@ -282,6 +282,10 @@ internal sealed class ClientService : ISessionEvents
             _outbox.Clients.Reply(client, header.Xid, -1, ErrorCode.Unimplemented);
             Disconnect(client, CloseReason.UnknownOperation, header.Type);
         }
+        else if (client.Resumption == Resumption.Abandoned && Operations.IsChange((OpCode)header.Type))
+        {
+            Disconnect(client, CloseReason.Abandoned);
+        }
         else if (client.HasSessionMoved && Operations.IsChange((OpCode)header.Type))
         {
             DisconnectReplaced(client);

@@ -243,6 +243,7 @@ internal sealed class Handshake
         session.Timeout = timeout;
         session.Client = client;
         client.Session = session;
+        client.Resumption = Resumption.Answered;
         _service.Sessions.Touch(session);
         _service.Pipeline.Awaited.OnAttached(session, _service.State.Proposals);
         _outbox.Notices.Add(new Notice(NoticeKind.SessionReattached, sessionId, timeout, client.Address));

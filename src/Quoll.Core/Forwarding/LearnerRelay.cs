@@ -15,7 +15,6 @@ namespace Quoll.Core.Forwarding;
 /// </summary>
 internal sealed class LearnerRelay(Func<ClientService> service, PeerLane peers) : ILearnerRequests, ILeaderReplies
 {
-    private static readonly Zxid NoZxid = new(-1);
     private readonly LaneBuffer _touched = new();
 
     private ClientService Service => service();
@@ -73,26 +72,29 @@ internal sealed class LearnerRelay(Func<ClientService> service, PeerLane peers) 
     public void OnRevalidated(scoped in QuorumPacket packet)
     {
         var reader = new JuteReader(packet.Data.Span);
-        var id = reader.ReadLong();
-        var lives = reader.ReadBool();
+        var (id, lives, isSuperseded) = RevalidationAnswer.Read(ref reader);
         if (reader.Malformed || Route.TakeRevalidated(id) is not { } asked)
             return;
         if (asked.Client is { } client)
         {
-            Service.OnRevalidated(client, id, asked.Timeout, lives ? Route.Committed : null);
+            if (isSuperseded)
+                Service.Disconnect(client, CloseReason.SessionMoved);
+            else
+                Service.OnRevalidated(client, id, asked.Timeout, lives ? Route.Committed : null);
             return;
         }
 
-        peers.Send(asked.Observer!.Link, PacketType.Revalidate, NoZxid, packet.Data);
+        // The leader cannot tell this server and its observers apart.
+        new RevalidationAnswer(id, lives, isSuperseded || Route.Asks(id)).SendTo(asked.Observer!, peers);
         if (!lives)
             return;
         var session = Service.Sessions.Shared.Find(id) ?? Service.Sessions.Shared.Add(id, asked.Timeout);
         session.Timeout = asked.Timeout;
-        Service.Expiry.TouchAt(asked.Observer, session);
+        Service.Expiry.TouchAt(asked.Observer!, session);
 
         // Unless another client has reconnected with the session since: then the session is that client's.
         if (!Route.Asks(id))
-            Take(session, asked.Observer);
+            Take(session, asked.Observer!);
     }
 
     public void OnSync()

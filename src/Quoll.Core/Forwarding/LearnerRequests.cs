@@ -13,8 +13,6 @@ namespace Quoll.Core.Forwarding;
 internal sealed class LearnerRequests(Func<ClientService> service, PeerLane peers, PeerOptions options)
     : ILearnerRequests
 {
-    private static readonly Zxid NoZxid = new(-1);
-
     private ClientService Service => service();
 
     // Learners send requests only while the leader serves.
@@ -43,15 +41,7 @@ internal sealed class LearnerRequests(Func<ClientService> service, PeerLane peer
         if (reader.Malformed)
             return false;
         peers.Stats.Revalidations++;
-        Route.Moves.Resume(learner, asked.SessionId, asked.Timeout, lives =>
-        {
-            var answer = new LaneBuffer();
-            var writer = new JuteWriter(answer);
-            writer.WriteLong(asked.SessionId);
-            writer.WriteBool(lives);
-            writer.Commit();
-            peers.Send(learner.Link, PacketType.Revalidate, NoZxid, answer.Written);
-        });
+        Route.Moves.Resume(learner, asked.SessionId, asked.Timeout, answer => answer.SendTo(learner, peers));
         return true;
     }
 

@@ -37,8 +37,8 @@ internal sealed class SessionMoves(ClientService service, LeaderRoute route, IPr
     /// <param name="learner">The learner.</param>
     /// <param name="id">The session.</param>
     /// <param name="timeout">Its new timeout.</param>
-    /// <param name="answer">Sends the learner whether the session lives.</param>
-    public void Resume(LearnerHandler learner, long id, int timeout, Action<bool> answer)
+    /// <param name="answer">Sends the answer to the learner.</param>
+    public void Resume(LearnerHandler learner, long id, int timeout, Action<RevalidationAnswer> answer)
     {
         var waits = AwaitsCommit(id, timeout) || _waitingAnswers > 0;
         var session = Move(id, timeout, learner);
@@ -54,7 +54,7 @@ internal sealed class SessionMoves(ClientService service, LeaderRoute route, IPr
             var lives = session is { Closing: false };
             if (lives)
                 service.Expiry.TouchAt(learner, session!);
-            answer(lives);
+            answer(new RevalidationAnswer(id, lives, IsSuperseded: lives && session!.Owner != learner));
         }
     }
 

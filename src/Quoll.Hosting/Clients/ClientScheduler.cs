@@ -160,6 +160,7 @@ internal sealed class ClientScheduler
         _peer.Outbox.Clear();
         foreach (var channel in _touched)
         {
+            channel.CheckResumption();
             CloseIfAllAnswered(channel);
             channel.Complete(replies);
             Deadlines.OnChanged(channel, _now);
@@ -214,6 +215,7 @@ internal sealed class ClientScheduler
             var frame = requests.Frame;
             if (!TryAdmit(channel, frame.Length))
                 return;
+            channel.CheckResumption();
             channel.OnRequest(frame);
             if (!channel.IsClosed)
                 _peer.OnFrame(channel.Client!, frame);

@@ -22,6 +22,15 @@ internal static class TcpOptions
             socket.SetRawSocketOption(Tcp, MaxRetransmissionOfWindows, BitConverter.GetBytes(seconds));
     }
 
+    /// <summary>Linux only: true if a FIN or a reset has arrived. The first byte of TCP_INFO is the state.</summary>
+    public static bool IsClosedByOtherSide(this Socket socket)
+    {
+        const int Info = 11, Closed = 7, CloseWait = 8;
+        Span<byte> state = stackalloc byte[1];
+        socket.GetRawSocketOption(Tcp, Info, state);
+        return state[0] is Closed or CloseWait;
+    }
+
     /// <summary>On Linux, .NET binds with SO_REUSEADDR, so another process could still listen on the port.</summary>
     public static void MakeExclusive(this Socket bound)
     {

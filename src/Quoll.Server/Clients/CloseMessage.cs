@@ -37,6 +37,8 @@ internal readonly record struct CloseMessage(int Id, LogLevel Level, string Text
         CloseReason.HalfClosed => new(780, Information,
             "the client half-closed the connection, and did not read the remaining replies within "
             + "nio.sessionlessCnxnTimeout"),
+        CloseReason.Abandoned => new(782, Information,
+            "the client resumed its session, but closed the connection before the answer, so its writes were not run"),
         CloseReason.ClientAhead => new(25, Warning,
             $"the client has seen zxid 0x{value:x}, which this server does not have yet"),
 

@@ -46,6 +46,8 @@ internal sealed class EpollConnection(ConnectionContext context, PolledSocket so
 
     public override bool HasUnseenRoom => !IsClosed && socket.Socket.Poll(0, SelectMode.SelectWrite);
 
+    protected override bool HasUnseenEnd => _tls is { HasEnded: true } || base.HasUnseenEnd;
+
     /// <summary>Serves the connection until it ends.</summary>
     /// <param name="first">With TLS: the bytes that were read from its pipe.</param>
     public Task RunAsync(ReadOnlySequence<byte> first = default)

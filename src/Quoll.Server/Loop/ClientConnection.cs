@@ -46,6 +46,8 @@ internal abstract class ClientConnection(ConnectionContext context, PeerLoop loo
     /// <summary>Null for a connection within the process.</summary>
     public Socket? Socket => context.Tcp?.Socket;
 
+    protected override bool HasUnseenEnd => context.Tcp is { HasReceivedEnd: true };
+
     protected PeerLoop Loop => loop;
 
     protected ConnectionContext Context => context;

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
+using Quoll.Protocol.Platform;
 
 namespace Quoll.Server.Ports;
 
@@ -27,6 +28,24 @@ internal class SocketConnection(Socket socket, int bufferSize = SocketConnection
 
     /// <summary>The other side has closed the connection. Valid only while nobody reads.</summary>
     public bool HasEnded => _isAborted || (socket.Poll(0, SelectMode.SelectRead) && socket.Available == 0);
+
+    /// <summary>
+    /// The other side has closed the connection, or its sending half. Only Linux shows that while bytes are unread.
+    /// </summary>
+    public bool HasReceivedEnd
+    {
+        get
+        {
+            try
+            {
+                return OperatingSystem.IsLinux() ? socket.IsClosedByOtherSide() : HasEnded;
+            }
+            catch (Exception e) when (e is SocketException or ObjectDisposedException)
+            {
+                return true;
+            }
+        }
+    }
 
     /// <summary>Readers may continue on the thread that waits for sockets. Set this after the login.</summary>
     public bool ContinuesInline { get; set; }

@@ -87,6 +87,33 @@ public sealed class TransportTests
         Assert.Null(await client.ReadFrameAsync());
     }
 
+    // The server stands still until the end of the connection has arrived behind the write.
+    [Theory, EachTransport(WithApache = true)]
+    public async Task Only_Quoll_drops_the_write_of_a_client_that_resumes_and_leaves_before_the_answer(
+        Transport transport)
+    {
+        await using var server = await transport.StartAsync();
+        using var first = await RawClient.OpenAsync(server.Port);
+        using var resumed = await RawClient.DialAsync(server.Port);
+        using var fresh = await RawClient.DialAsync(server.Port);
+
+        server.Suspend();
+        await WriteAndFinishAsync(resumed, Ask.Connect(session: first.SessionId, password: first.Password), "/late");
+        await WriteAndFinishAsync(fresh, Ask.Connect(), "/new");
+        server.Resume();
+        await Task.WhenAll(resumed.ReadToEndAsync(), fresh.ReadToEndAsync());
+
+        using var reader = await RawClient.OpenAsync(server.Port);
+        Assert.Equal(transport == Transport.Apache, await reader.ExistsAsync("/late"));
+        Assert.True(transport == Transport.Apache || await reader.ExistsAsync("/new"));
+
+        static async Task WriteAndFinishAsync(RawClient client, Bytes handshake, string path)
+        {
+            await client.SendAsync((byte[])[.. handshake.ToFrame(), .. client.Frame(Ask.Create(path))]);
+            client.FinishSending();
+        }
+    }
+
     [Theory, EachTransport]
     public async Task A_slow_client_gets_each_byte_of_shared_and_copied_replies_in_order(Transport transport)
     {

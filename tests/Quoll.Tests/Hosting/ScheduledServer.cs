@@ -89,6 +89,11 @@ internal sealed class ScheduledServer
 
         public override bool HasUnseenRoom => _room > 0;
 
+        /// <summary>The client has ended its sending half, and the transport has not reported that yet.</summary>
+        public bool HasFinishedSending { get; set; }
+
+        protected override bool HasUnseenEnd => HasFinishedSending;
+
         public static byte[] Frames(params IEnumerable<Ask> asks) =>
             asks.Aggregate(new Bytes(), (frames, ask) => frames.Buffer(ask.WithXid(1).ToArray())).ToArray();
 
