@@ -17,7 +17,7 @@ internal sealed class ProgramExchange(RestartGuide guide, bool toQuoll)
         {
             var next = left[0];
             await guide.RequireOthersHealthyAsync(next.Name, config);
-            var program = next.IsQuoll ? "Quoll" : next.Version;
+            var program = next.IsQuoll ? "Quoll" : next.Program;
             guide.Say($"{servers.Length - left.Count + 1} of {servers.Length}: stop {next.Name} "
                 + $"({next.Mode}, {program}). "
                 + (next.IsQuoll ? "Use SIGTERM, so that it answers its clients and hands over any leadership. " : "")

@@ -38,11 +38,12 @@ internal class SocketConnection(Socket socket, int bufferSize = SocketConnection
         {
             try
             {
-                return OperatingSystem.IsLinux() ? socket.IsClosedByOtherSide() : HasEnded;
+                return OperatingSystem.IsLinux() && socket.IsClosedByOtherSide();
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {
-                return true;
+                // An emulation of Linux may lack the option. Its clients must still be able to write.
+                return e is ObjectDisposedException;
             }
         }
     }

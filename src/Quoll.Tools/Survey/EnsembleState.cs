@@ -122,8 +122,8 @@ internal sealed class EnsembleState(
     {
         _ when server.Contact == Contact.Late => "The server runs, but is paused or overloaded. Check its machine and "
             + "its log. To let a command wait longer, use --timeout.",
-        _ when server.Contact == Contact.Distrusted => "A program runs at that address. Check that its port takes TLS, "
-            + "and that you trust its certificate.",
+        _ when server.Runs => "A program runs at that address, perhaps only a proxy. Check the server's log, and the "
+            + "certificates and TLS settings of both sides.",
         _ when HasConflict => "Do not start it yet: its history could outvote the one that you want to keep. First "
             + "resolve the conflict of the other server.",
 

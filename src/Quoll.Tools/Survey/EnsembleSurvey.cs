@@ -98,8 +98,9 @@ internal sealed class EnsembleSurvey(
             return server with { IsAsked = false, Role = votes ? ServerRole.Follower : ServerRole.Observer };
         if (isInSync)
             return server with { Why = $"{server.Why} (but the leader lists this server as in sync)" };
-        return votes && server is { IsAsked: false, Answers: false }
-            ? server with { IsAsked = true, Why = "it may be down, since the leader does not list it as synced" }
-            : server;
+        var why = server.Answers
+            ? $"{server.Why} (and the leader does not list it as synced)"
+            : "it may be down, since the leader does not list it as synced";
+        return votes && !server.IsAsked ? server with { IsAsked = true, Why = why } : server;
     }
 }

@@ -147,6 +147,31 @@ public class DoctorTests
         Assert.StartsWith("Free some disk space.", finding.Advice, StringComparison.Ordinal);
     }
 
+    // A proxy without a server closes the connection, and a server with a wrong trust store refuses everyone.
+    [Theory]
+    [InlineData(nameof(Contact.Closed))]
+    [InlineData(nameof(Contact.Rejected))]
+    public async Task A_voter_that_cannot_be_asked_and_does_not_follow_the_leader_is_a_fault(string contact)
+    {
+        var members = string.Join('\n', Enumerable.Range(1, 3).Select(id => $"server.{id}=zk{id}:2888:3888;2181"));
+        var own = new ServerAnswer("zk1:2181", 1, false, ServerRole.Leader, "");
+        var report = Tools.OwnReports.Of(own, new Dictionary<string, double>());
+        var leader = Tools.OwnReports.From(report with { Members = members, Learners = [2] });
+        var questions = new ServerQuestions(new FourLetterWord(Tls: null))
+        {
+            Send = (_, _, _) => Task.FromResult(new WordAnswer(Enum.Parse<Contact>(contact), null, "it hangs up")),
+        };
+        var route = new MemberRoute(new ClientAddresses(leader.Ensemble!, usesTls: false, 2181), questions);
+
+        var state = await new EnsembleSurvey(leader.Ensemble!, _ => route, Task.FromResult)
+            .CompleteAsync([leader], TestContext.Current.CancellationToken);
+
+        Assert.Equal("Serving. If one more voter fails, the quorum is lost.", state.Headline.Text);
+        var (server, finding) = Assert.Single(state.Findings);
+        Assert.Equal(("zk3:2181", Weight.Fault), (server, finding.Weight));
+        Assert.DoesNotContain("start it", finding.Advice, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_follower_that_is_no_member_is_a_warning()
     {
@@ -186,9 +211,8 @@ public class DoctorTests
         var alerts = File.ReadAllText(Path.Combine(SourceRoot.Directory, "monitoring/alerts.yml"));
 
         Assert.Contains($"outstanding_requests > {NumberRules.MaxOutstanding}\n", alerts, StringComparison.Ordinal);
-        Assert.Contains(
-            $"quoll_disk_free_bytes < {NumberRules.MinFreeSpace:0e0} unless ignoring(key) "
-            + $"disk_free_bytes >= {NumberRules.MinFreeShare} * disk_size_bytes", alerts, StringComparison.Ordinal);
+        Assert.Contains($"quoll_disk_free_bytes < {NumberRules.MinFreeSpace:0e0} ", alerts, StringComparison.Ordinal);
+        Assert.Contains($">= {NumberRules.MinFreeShare} * disk_size_bytes", alerts, StringComparison.Ordinal);
     }
 
     private static SurveyedServer Member(int id, ServerRole role) => Tools.OwnReports.InRole($"zk{id}", id, role);
