@@ -33,6 +33,7 @@ internal enum CloseReason
     DiskFull,
     Stopping,
     Shed,
+    InheritanceEnded,
     Throttled,
 
     // Memory

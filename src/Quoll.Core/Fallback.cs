@@ -25,4 +25,7 @@ internal enum Fallback
 
     /// <summary>Clients may have used ClickHouse's extensions, which the new leader does not take.</summary>
     ExtensionsEnded,
+
+    /// <summary>The client relies on a path of <c>inheritAcls</c> that the new leader lacks.</summary>
+    InheritanceEnded,
 }

@@ -3,8 +3,8 @@ using System.Text;
 namespace Quoll.Protocol;
 
 /// <summary>
-/// The key <c>inheritAcls</c>: below its roots, a create with an open ACL gets its parent's. Elsewhere, clients with a
-/// login copy that ACL themselves, with the same rules on open ACLs and temporary entries.
+/// The ACL that a parent passes on, and the key <c>inheritAcls</c>: below its roots, the leader treats an open ACL as
+/// none. Elsewhere, clients with a login copy that ACL themselves.
 /// </summary>
 internal sealed class AclInheritance
 {
@@ -12,10 +12,14 @@ internal sealed class AclInheritance
     public const string RefusalKey = "inheritAcls.refuseOpening";
     public const string Expected = "paths such as /app,/other, without a final slash, blanks, quotes or any of ;#*$";
 
-    /// <summary>A server with the key answers <c>getACL</c> of this path with its <see cref="Report"/>.</summary>
+    /// <summary>A server whose leader has the key answers <c>getACL</c> of this path with the leader's value.</summary>
     public const string ReportPath = "/zookeeper/inheritAcls";
 
+    /// <summary>Here a server answers with the value that it would apply as the leader, if that differs.</summary>
+    public const string OwnValuePath = ReportPath + "/own";
+
     private const Permissions Changes = Permissions.All & ~Permissions.Read;
+    private static readonly AclRow[] Open = [new(Permissions.All, "world", "anyone")];
     private readonly byte[][] _encoded;
 
     private AclInheritance(IEnumerable<string> roots)
@@ -27,10 +31,13 @@ internal sealed class AclInheritance
     /// <summary>Grants nothing. An undo puts it before a temporary entry that names the writer itself.</summary>
     public static AclRow TemporaryMark { get; } = new(Permissions.None, "ip", "0.0.0.0/32");
 
+    /// <summary>Stands for the creator's logins.</summary>
+    public static AclRow[] Creator { get; } = [new(Permissions.All, "auth", "")];
+
     /// <summary>Sorted, so that a root comes before those below it.</summary>
     public IReadOnlyList<string> Roots { get; }
 
-    public AclRow[] Report => [new(Permissions.None, Key, ToString())];
+    public static AclRow[] ReportOf(AclInheritance? rule) => [new(Permissions.None, Key, $"{rule}")];
 
     /// <summary>Null for any other ACL: without the key, any client may have created a znode of that name.</summary>
     public static AclInheritance? FromReport(AclRow[] acl) =>
@@ -58,10 +65,18 @@ internal sealed class AclInheritance
         : acl;
 
     /// <summary>
-    /// The entries of <c>/</c> that its children inherit. Anybody may read it so that probes can list it, which must
-    /// not make a new top-level znode public. If no entry is left, the znode is its creator's.
+    /// The ACL of a child whose creator names none. Null if the parent has only temporary entries. Anybody may read
+    /// <c>/</c> so that probes can list it, which must not make a top-level znode public.
     /// </summary>
-    public static AclRow[] Named(AclRow[] acl) => Array.FindAll(acl, entry => !IsForAnybody(entry));
+    public static AclRow[]? PassedOn(AclRow[] parent, bool isRoot)
+    {
+        var acl = Lasting(parent);
+        if (acl is [] && parent is not [])
+            return null;
+        if (IsOpen(acl))
+            return Open;
+        return !isRoot ? acl : Array.FindAll(acl, entry => !IsForAnybody(entry)) is [_, ..] named ? named : Creator;
+    }
 
     /// <summary>True if a closed ACL becomes an open one. The temporary entries of a copy do not count.</summary>
     public static bool Opens(AclRow[] before, AclRow[] after) => !StaysOpen(before) && StaysOpen(after);
@@ -80,6 +95,10 @@ internal sealed class AclInheritance
     }
 
     public bool Covers(string path) => RootOf(Encoding.UTF8.GetBytes(path)) is not null;
+
+    public bool Includes(AclInheritance other) => other.Roots.All(Covers);
+
+    public AclInheritance With(AclInheritance? other) => new(Roots.Concat(other?.Roots ?? []));
 
     public override string ToString() => string.Join(',', Roots);
 

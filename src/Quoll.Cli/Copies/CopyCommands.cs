@@ -26,7 +26,7 @@ internal static class CopyCommands
             Func<Visited, string[]>? below = invocation.Get(recursive) ? null : _ => [];
             var pairs = Subtree.WalkAsync(client, source, SubtreeParts.Data | SubtreeParts.Acl, below, invocation.Stop)
                 .Where(visited => !IsEphemeral(visited, reported, invocation))
-                .Select(visited => PairOf(visited, source, target) with { HasAcl = HasAcl(visited) });
+                .Select(visited => PairOf(visited, source, target));
             var ignores = invocation.Get(counters) == Copying.Children;
             var count = await Copying.RunAsync(invocation, pairs, new RestoreRules(RestoreKind.Copy)
             {
@@ -77,9 +77,6 @@ internal static class CopyCommands
             invocation.Console.Error($"{visited.Path} was not copied: it is ephemeral, and belongs to a session.");
         return visited.IsEphemeral;
     }
-
-    // As in an export, so that a copy equals an export with an import.
-    private static bool HasAcl(Visited visited) => !visited.Acl.SequenceEqual(AclEntry.Open);
 
     private static void RefuseInside(string source, string target)
     {

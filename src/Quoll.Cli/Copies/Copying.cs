@@ -44,8 +44,7 @@ internal static class Copying
         rules = rules with { Logins = invocation.Shell.Logins };
         var plan = await RestorePlan.MakeAsync(client, pairs, rules, invocation.Stop);
         var parents = await MissingParentsAsync(client, root ?? "/", invocation.Stop);
-        plan.Notices.AddRange(parents.Select(path => $"The missing parent {path} will be created "
-            + (plan.Inherits(path) ? "with the ACL of the znode above it." : "with the default ACL.")));
+        plan.Notices.AddRange(parents.Select(path => $"The missing parent {path} will be created, as by put."));
 
         // A script that copies gets only the lines that need attention.
         var isWhole = confirm is not null || console.IsTerminal;

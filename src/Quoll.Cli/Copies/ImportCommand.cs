@@ -50,7 +50,7 @@ internal static class ImportCommand
             var rules = new RestoreRules(RestoreKind.Import, existing)
             {
                 MaxGap = invocation.Get(maxGap),
-                RootHasAcl = archive.RootHasAcl,
+                RootIsClosed = archive.RootIsClosed,
                 IgnoresSourceCounters = invocation.Get(counters) == Copying.Children,
                 OmittedUsers =
                     existing == Overwrite.DataAndNarrowerAcl ? OmittedUsers.ReportWriters : OmittedUsers.Ignore,

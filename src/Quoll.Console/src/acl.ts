@@ -13,15 +13,8 @@ const isForAnybody = ({ scheme, id }: Acl) => scheme === 'world' || (scheme === 
 /** Anybody may change something. */
 export const isOpen = (acl: Acl[]) => !acl.length || acl.some(entry => isForAnybody(entry) && /[cdwa]/.test(entry.permissions));
 
-/** The entries that a znode passes on. Anybody may read a closed root so that probes can list it, which must not make a child public. */
-export function passedOn({ path, acl }: { path: string; acl: Acl[] }): Acl[] {
-  if (path !== '/' || isOpen(acl)) return acl;
-  const named = acl.filter(entry => !isForAnybody(entry));
-  return named.length ? named : [{ scheme: 'auth', id: '', permissions: ALL }];
-}
-
 /**
- * The ACL of a parent for a new child. Users whose digest is hidden are lost; this one is not, because the server knows who creates the
+ * The entries that a parent passes on, for the editor. Users whose digest is hidden are lost; this one is not, because the server knows who creates the
  * znode. If others are lost, the creator may do everything, or nobody could mend the ACL.
  */
 export function inherit(acl: Acl[], user: string): { acl: Acl[]; lost: string[] } {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { digestOf, inherit, passedOn } from '../src/acl';
+import { digestOf, inherit } from '../src/acl';
 import { difference, merge } from '../src/difference';
 import { isBroken, linesOf, toBase64, toEdit, toSave } from '../src/editing';
 
@@ -64,17 +64,6 @@ test('a child has the ACL of its parent, as far as the server shows it', () => {
   expect(inherit([entry('digest', 'ann:aGk='), anyone], 'ann')).toEqual({ acl: [entry('digest', 'ann:aGk='), anyone], lost: [] });
   expect(inherit([entry('digest', 'ann:x'), anyone], 'ann')).toEqual({ acl: [entry('auth', ''), anyone], lost: [] });
   expect(inherit([entry('digest', 'bob:x'), anyone], 'ann')).toEqual({ acl: [entry('auth', '', 'cdrwa'), anyone], lost: ['bob'] });
-});
-
-test('only a closed root keeps its entries for anybody from its children', () => {
-  const anyone = { scheme: 'world', id: 'anyone', permissions: 'r' },
-    network = { scheme: 'ip', id: '0.0.0.0/0', permissions: 'r' },
-    owner = { scheme: 'x509', id: 'CN=owner', permissions: 'cdrwa' },
-    open = [{ ...anyone, permissions: 'cdrw' }, owner];
-  expect(passedOn({ path: '/', acl: [anyone, network, owner] })).toEqual([owner]);
-  expect(passedOn({ path: '/', acl: [anyone] })).toEqual([{ scheme: 'auth', id: '', permissions: 'cdrwa' }]);
-  expect(passedOn({ path: '/', acl: open })).toEqual(open);
-  expect(passedOn({ path: '/public', acl: [anyone, owner] })).toEqual([anyone, owner]);
 });
 
 test('a password becomes the digest that ZooKeeper keeps', async () => {

@@ -17,6 +17,9 @@ internal sealed class Dismissals(ClientService service, Database database, Clien
     public IEnumerable<Client> Candidates => context.Clients.All
         .Where(client => client is { State: ClientState.Open, IsDismissed: false, Session.IsLocal: false });
 
+    /// <summary>True if all dismissed connections are closed.</summary>
+    public bool AreDone => _waiting.Count == 0;
+
     /// <summary>
     /// Dismisses up to so many clients, and returns their number. Owners of ephemeral znodes come last, because they
     /// may hold locks. Otherwise idle clients come first.
@@ -49,12 +52,13 @@ internal sealed class Dismissals(ClientService service, Database database, Clien
     public void ShedRefusedWriters() => Dismiss(
         [.. Candidates.Where(client => client.HasMetFullDisk)], CloseReason.DiskFull);
 
-    private int Dismiss(List<Client> chosen, CloseReason reason)
+    public int Dismiss(List<Client> chosen, CloseReason reason)
     {
         var why = reason switch
         {
             CloseReason.ShedForMemory => "because memory is short",
             CloseReason.DiskFull => "because this server's disk is full, and other servers have space",
+            CloseReason.InheritanceEnded => "because they rely on a path that the leader's inheritAcls has lost",
             _ => "at an operator's request",
         };
         chosen.ForEach(client => client.IsDismissed = true);

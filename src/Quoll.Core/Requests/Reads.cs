@@ -218,8 +218,15 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
     private ErrorCode GetAcl(in ClientRequest read, ref JuteReader reader)
     {
         var request = PathRequest.Read(ref reader);
-        if (database.Options.InheritAcls is { } rule && Ascii.Equals(request.Path.Span, AclInheritance.ReportPath))
-            return WriteAcl(read, new AclList(rule.Report), default);
+        var (reported, own) = (database.ReportedInheritance, database.Options.InheritAcls);
+        if (reported is not null && Ascii.Equals(request.Path.Span, AclInheritance.ReportPath))
+        {
+            read.Client.KnownInheritance = reported;
+            return WriteAcl(read, new AclList(AclInheritance.ReportOf(reported)), default);
+        }
+
+        if (Ascii.Equals(request.Path.Span, AclInheritance.OwnValuePath) && $"{own}" != $"{reported}")
+            return WriteAcl(read, new AclList(AclInheritance.ReportOf(own)), default);
         var error = Find(read, request.Path, reader.Malformed, Permissions.Read | Permissions.Admin, out var node);
         if (error != ErrorCode.Ok)
             return error;

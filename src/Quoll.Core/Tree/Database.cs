@@ -34,6 +34,12 @@ internal sealed class Database
     /// <summary>Null unless clients may use ClickHouse's extensions. Each role that serves sets it.</summary>
     public MemberFeatures? Features { get; set; }
 
+    /// <summary>The leader's <c>inheritAcls</c>, as clients are told. Each role that serves sets it.</summary>
+    public AclInheritance? ReportedInheritance { get; set; }
+
+    /// <summary>After a reload: the present paths, and those on which clients may still rely. Otherwise null.</summary>
+    public AclInheritance? PromisedInheritance { get; set; }
+
     public DataTree Tree { get; }
 
     /// <summary>The tree has the higher limit of <see cref="MemoryLimits.OversizedTree"/>.</summary>

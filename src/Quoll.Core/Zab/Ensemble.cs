@@ -60,6 +60,9 @@ internal sealed record Ensemble(
     /// <summary>While more bytes than this are not applied, the server waits for its own disk.</summary>
     public Func<long> UnappliedLimit { get; init; } = () => long.MaxValue;
 
+    /// <inheritdoc cref="PeerOptions.InheritAcls"/>
+    public Func<AclInheritance?> InheritAcls { get; init; } = () => null;
+
     /// <summary>False while this server's disk is full.</summary>
     public bool DiskHasFreeSpace { get; set; } = true;
 

@@ -20,6 +20,9 @@ internal sealed record LeaderInfo(EpochTable Table, bool IsEstablished, bool Tru
     /// </summary>
     public long LeaseOffer { get; init; }
 
+    /// <summary>The master sends its leader's <c>inheritAcls</c> to a learner that asks.</summary>
+    public bool OffersInheritance { get; init; }
+
     /// <summary>Null if the master sends no table, as Apache's servers do not.</summary>
     public static LeaderInfo? Read(ReadOnlySpan<byte> data)
     {
@@ -35,8 +38,14 @@ internal sealed record LeaderInfo(EpochTable Table, bool IsEstablished, bool Tru
         for (var i = 0; i < count; i++)
             rows[i] = new EpochRow(new Zxid(reader.ReadLong()), new Fingerprint(reader.ReadLong(), reader.ReadLong()));
         var (hasExtensions, offer) = (reader.ReadBool(), reader.ReadLong());
+        var offersInheritance = !reader.AtEnd && reader.ReadBool();
         return !reader.Malformed && EpochTable.Of(firstEpoch, last, rows) is { } table
-            ? new(table, isEstablished, trustsItsTree) { HasExtensions = hasExtensions, LeaseOffer = offer }
+            ? new(table, isEstablished, trustsItsTree)
+            {
+                HasExtensions = hasExtensions,
+                LeaseOffer = offer,
+                OffersInheritance = offersInheritance,
+            }
             : null;
     }
 
@@ -60,6 +69,7 @@ internal sealed record LeaderInfo(EpochTable Table, bool IsEstablished, bool Tru
 
         writer.WriteBool(HasExtensions);
         writer.WriteLong(LeaseOffer);
+        writer.WriteBool(OffersInheritance);
         writer.WriteRaw(Ensemble.QuollMark);
         writer.Commit();
         return bytes.WrittenSpan;

@@ -23,6 +23,7 @@ internal sealed class Learner
     private LeaseLink? _leaseLink;
     private MemberFeatures? _features;
     private UnreachedVoters? _unreached;
+    private LeaderInheritance? _inheritance;
     private Instant _activeSince;
     private SessionReports? _sessionReports;   // null under a master with Quoll's mark
     private bool? _reportedFreeSpace;   // null if the master cannot read such a report
@@ -53,6 +54,9 @@ internal sealed class Learner
 
     /// <summary>Known once the learner is active.</summary>
     public Term Term { get; private set; }
+
+    /// <inheritdoc cref="LeaderInheritance.Value"/>
+    public AclInheritance? InheritAcls => _inheritance?.Value;
 
     /// <summary>The leader, or the follower that an observer learns from.</summary>
     public long Master => _master.Server;
@@ -182,6 +186,8 @@ internal sealed class Learner
             (PacketType.Revalidate or PacketType.Sync or PacketType.DiskSpace, LearnerPhase.Active) => OnReply(packet),
             (PacketType.HandOver, LearnerPhase.Active) => OnHandOver(MemberChanges.LeaderIn(packet.Data.Span)),
             (PacketType.Features, LearnerPhase.Synced or LearnerPhase.Active) => OnFeatures(packet.Data.Span),
+            (PacketType.InheritAcls, LearnerPhase.Synced or LearnerPhase.Active) =>
+                _inheritance!.TryReplace(packet.Data.Span),
             _ => false,
         };
         if (!fits && Ended is null)
@@ -263,6 +269,9 @@ internal sealed class Learner
     public void Report(FeaturesRow server) =>
         _ensemble.Peers.Send(Link, PacketType.Features, default, MemberFeatures.Encode(server));
 
+    /// <inheritdoc cref="LeaderInheritance.Confirm"/>
+    public void ConfirmInheritance() => _inheritance?.Confirm(Link);
+
     private void AdvanceActive()
     {
         _ensemble.Preference.OnFollowing(Master, _now - _activeSince);
@@ -327,6 +336,7 @@ internal sealed class Learner
         var info = LeaderInfo.Read(data);
         _sessionReports = data.EndsWith(Ensemble.QuollMark) ? null : new SessionReports(_ensemble);
         _features = info is { HasExtensions: true } ? _ensemble.Features : null;
+        _inheritance = new LeaderInheritance(_ensemble, info);
         History = new HistoryCheck(_ensemble, _master, Epoch, info);
         if (Refuses(History.BeforePromise(_now)))
             return true;
@@ -365,6 +375,7 @@ internal sealed class Learner
     {
         if (_features is not null)
             Report(new FeaturesRow(_ensemble.Self, (int)_features.Own));
+        _inheritance!.Ask(Link);
         Introduction.Promise(_ensemble, Link, currentEpoch, History!.AsksForSnapshot);
         Phase = LearnerPhase.Syncing;
     }

@@ -58,6 +58,9 @@ internal sealed class LearnerHandler(Link link)
 
     public bool HasExtensions => Features != KeeperFeatures.None;
 
+    /// <summary>The values of <c>inheritAcls</c> that the learner has not confirmed; null if it wants none.</summary>
+    public long? UnconfirmedInheritance { get; set; }
+
     /// <summary>The last transaction that the learner had when it connected.</summary>
     public Zxid LastZxid { get; private set; }
 

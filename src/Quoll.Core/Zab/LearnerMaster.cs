@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 using Quoll.Core.Quorum;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
@@ -63,6 +64,12 @@ internal abstract class LearnerMaster(Ensemble ensemble, ILearnerRequests reques
 
     /// <inheritdoc cref="Term.Features"/>
     protected virtual MemberFeatures? Features => Ensemble.Features;
+
+    /// <summary>True if no client of a learner relies on an earlier <c>inheritAcls</c>.</summary>
+    public bool IsInheritanceConfirmed => !Learners.Exists(learner => learner.UnconfirmedInheritance > 0);
+
+    /// <summary>The leader's value.</summary>
+    protected virtual AclInheritance? InheritAcls => Ensemble.InheritAcls();
 
     /// <summary>The role has ended, although links may still be open.</summary>
     protected virtual bool HasEnded => false;
@@ -158,6 +165,7 @@ internal abstract class LearnerMaster(Ensemble ensemble, ILearnerRequests reques
             (PacketType.Request, HandlerState.Active) => !TakesRequests || requests.OnRequest(learner, packet),
             (PacketType.Revalidate, HandlerState.Active) => requests.OnRevalidate(learner, packet),
             (PacketType.Features, HandlerState.Asked or HandlerState.Active) => OnFeatures(learner, packet.Data.Span),
+            (PacketType.InheritAcls, HandlerState.Asked or HandlerState.Active) => OnInheritance(learner),
             (PacketType.DiskSpace, HandlerState.Active) => learner.OnDiskSpace(packet.Data.Span),
             (PacketType.Unreached, HandlerState.Active) => learner.OnUnreached(packet.Data.Span),
             _ => false,
@@ -166,6 +174,9 @@ internal abstract class LearnerMaster(Ensemble ensemble, ILearnerRequests reques
 
     /// <summary>Sends the table of features to the active learners that can read it.</summary>
     public void SendFeatures() => Set.Where(HandlerState.Active).ForEach(SendFeatures);
+
+    /// <summary>Sends the leader's <c>inheritAcls</c> to the active learners that have asked for it.</summary>
+    public void SendInheritance() => Set.Where(HandlerState.Active).ForEach(SendInheritance);
 
     /// <summary>A server has joined this master, or one of its followers.</summary>
     protected virtual void OnJoined(FeaturesRow server)
@@ -215,6 +226,7 @@ internal abstract class LearnerMaster(Ensemble ensemble, ILearnerRequests reques
         {
             HasExtensions = Features is not null,
             LeaseOffer = learner.LeaseOffer,
+            OffersInheritance = true,
         };
         Ensemble.Peers.Send(learner.Link, PacketType.LeaderInfo, Zxid.OfEpoch(Epoch), info.Write());
     }
@@ -231,6 +243,7 @@ internal abstract class LearnerMaster(Ensemble ensemble, ILearnerRequests reques
         if (Features is not null)
             OnJoined(new FeaturesRow(learner.Server, (int)learner.Features));
         SendFeatures(learner);
+        SendInheritance(learner);
         learner.Activate(Now);
         Ensemble.Notice(NoticeKind.LearnerInSync, learner.Server,
             $"its last zxid was {learner.LastZxid}, and it was sent the changes up to {learner.Sent}");
@@ -355,6 +368,19 @@ internal abstract class LearnerMaster(Ensemble ensemble, ILearnerRequests reques
         else
             OnJoined(row);
         return true;
+    }
+
+    private void SendInheritance(LearnerHandler learner)
+    {
+        if (learner.UnconfirmedInheritance++ is not null)
+            Ensemble.Peers.Send(learner.Link, PacketType.InheritAcls, default, Encoding.UTF8.GetBytes($"{InheritAcls}"));
+    }
+
+    // Before its promise, a learner asks for the values. Later it confirms each.
+    private static bool OnInheritance(LearnerHandler learner)
+    {
+        learner.UnconfirmedInheritance = learner.State == HandlerState.Asked ? 0 : learner.UnconfirmedInheritance - 1;
+        return learner.UnconfirmedInheritance >= 0;
     }
 
     private void SendOutstanding(LearnerHandler learner, in Proposal proposal)

@@ -29,6 +29,8 @@ internal sealed class ObserverMaster : LearnerMaster
 
     protected override MemberFeatures? Features => Term.Features;
 
+    protected override AclInheritance? InheritAcls => _learner.InheritAcls;
+
     protected override long LeaderAfterChange => _learner.Successor ?? _learner.Master;
 
     /// <summary>This server is in sync with its leader.</summary>

@@ -60,6 +60,7 @@ internal readonly record struct CloseMessage(int Id, LogLevel Level, string Text
         CloseReason.DiskFull => new(774, Information, "this server's disk is full"),
         CloseReason.Stopping => new(775, Debug, "this server is stopping"),
         CloseReason.Shed => new(776, Debug, "an operator has asked this server to shed connections"),
+        CloseReason.InheritanceEnded => new(783, Debug, "the client relies on a path that inheritAcls has lost"),
         CloseReason.Throttled => new(91, Warning,
             "the rate of new and resumed sessions exceeds what connection_throttle_tokens allows"),
 

@@ -142,6 +142,11 @@ internal static class AclText
         if (Convert.TryFromBase64String(hash, bytes, out var length) && length is 16 or 20 or 32 or 48 or 64)
             return;
         var user = id.Split(':')[0];
+        if (hash == "x")
+        {
+            throw new FormatException(
+                $"digest:{id} is how a server hides a hash from users without the admin permission on that znode.");
+        }
 #pragma warning disable CA5350 // ZooKeeper's default algorithm.
         var right = Convert.ToBase64String(SHA1.HashData(Encoding.UTF8.GetBytes(id)));
 #pragma warning restore CA5350

@@ -22,8 +22,8 @@ internal sealed class SortedArchive(string root, Action<string> warn, int chunkL
 
     private string? _lastPath;
 
-    /// <inheritdoc cref="RestoreRules.RootHasAcl"/>
-    public bool RootHasAcl { get; private set; }
+    /// <inheritdoc cref="RestoreRules.RootIsClosed"/>
+    public bool RootIsClosed { get; private set; }
 
     /// <exception cref="CopyException">A line is invalid.</exception>
     public async Task LoadAsync(FileInfo file, CancellationToken stop)
@@ -43,7 +43,7 @@ internal sealed class SortedArchive(string root, Action<string> warn, int chunkL
     public async Task LoadAsync(TextReader lines, CancellationToken stop)
     {
         var (chunk, length) = (new List<(string Path, string Text)>(), 0L);
-        await foreach (var (line, text) in ArchiveLine.ReadAsync(lines, root, stop, () => RootHasAcl = true))
+        await foreach (var (line, text) in ArchiveLine.ReadAsync(lines, root, stop, () => RootIsClosed = true))
         {
             if (length >= chunkLength)
             {
@@ -100,7 +100,7 @@ internal sealed class SortedArchive(string root, Action<string> warn, int chunkL
     {
         run.Position = 0;
         using var lines = StrictText.Open(run, leaveOpen: true);
-        await foreach (var (line, _) in ArchiveLine.ReadAsync(lines, root, stop, () => RootHasAcl = true))
+        await foreach (var (line, _) in ArchiveLine.ReadAsync(lines, root, stop, () => RootIsClosed = true))
             yield return line;
     }
 

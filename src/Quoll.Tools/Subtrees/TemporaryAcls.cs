@@ -103,10 +103,6 @@ internal sealed class TemporaryAcls(ZooKeeperClient client, IReadOnlyList<Creden
         if (!_restoresOwnedZnodes && EntryFor(await IdentitiesAsync()).Scheme == "auth")
             return;
         var options = client.Options with { Credentials = [.. client.Options.Credentials, .. logins] };
-
-        // The random user is no login of the writer's, so it must not make new znodes copy their parent's ACL.
-        if (options is { Credentials: [], Tls: null, StreamLogin: null, DefaultAcl: null })
-            options = options with { DefaultAcl = AclEntry.Open };
         _login = await TemporaryLogin.OpenAsync(options, firstPath, stop);
     }
 

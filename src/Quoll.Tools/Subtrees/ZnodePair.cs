@@ -12,11 +12,11 @@ internal sealed record ZnodePair(string Path, ZnodeCopy? Then, LiveZnode? Now)
 
     /// <summary>
     /// False if the source names no ACL. An existing znode then keeps its own. For a new one, see
-    /// <see cref="UnnamedAcls"/>.
+    /// <see cref="InheritedAcls"/>.
     /// </summary>
     public bool HasAcl { get; init; } = true;
 
-    /// <summary>The source's znode before <c>inheritAcls</c> was applied; null if that key does not cover it.</summary>
+    /// <summary>The source's znode before an ACL was inherited.</summary>
     public ZnodeCopy? Original { get; init; }
 }
 

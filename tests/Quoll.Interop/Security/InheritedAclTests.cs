@@ -44,6 +44,75 @@ public sealed class InheritedAclTests
     }
 
     [Fact]
+    public async Task Turning_the_key_on_and_off_under_creates_refuses_none_and_leaves_none_open()
+    {
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(3));
+        var clients = await Task.WhenAll(ensemble.Servers.Select(LogInAsync));
+        await clients[0].CreateAsync("/app", "", Closed);
+        using var done = new CancellationTokenSource();
+        var writers = Task.WhenAll(clients.SelectMany(client => (Task[])[WriteAsync(client), WriteAsync(client)]));
+
+        foreach (var setting in (string[])[Key, "inheritAcls=", Key, "inheritAcls=/other"])
+        {
+            foreach (var server in ensemble.Servers)
+                await ReloadAsync(server, setting);
+        }
+
+        await done.CancelAsync();
+        await writers;
+        await Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask()));
+
+        async Task WriteAsync(ZooKeeperClient client)
+        {
+            while (!done.IsCancellationRequested)
+            {
+                var created = await client.CreateAsync("/app/n-", default, CreateMode.PersistentSequential);
+                Assert.Equal([Owner], (await client.GetAclAsync(created.Path)).Entries);
+            }
+        }
+    }
+
+    [Fact]
+    public async Task A_client_below_a_hidden_acl_notices_that_the_key_was_turned_on()
+    {
+        await using var server = await StartAsync();
+        await new InProcessShell(server.Address).DoAsync("create /app x ip:127.0.0.0/8:cdrw,auth::a --auth digest:bo:pw");
+        await using var client = await LogInAsync(server);
+        await Assert.ThrowsAsync<NoAuthException>(() => client.CreateAsync("/app/a").AsTask());
+
+        await ReloadAsync(server, Key);
+
+        await client.CreateAsync("/app/a");
+    }
+
+    [Theory]
+    [EachServer]
+    public async Task Only_Quoll_lets_a_session_delete_its_ephemeral_znode_without_the_permission(ServerKind kind)
+    {
+        await using var server = await ServerProcess.StartAsync(kind, Key);
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        await client.CreateAsync("/app", "", new CreateOptions { Acl = [Owner with { Permissions = Permissions.Create }] });
+        await client.CreateAsync("/app/lock", default, CreateMode.Ephemeral);
+
+        var failure = await Record.ExceptionAsync(() => client.DeleteAsync("/app/lock").AsTask());
+
+        Assert.Equal(kind == ServerKind.Quoll ? null : typeof(NoAuthException), failure?.GetType());
+    }
+
+    [Fact]
+    public async Task Under_Apaches_leader_a_client_copies_the_acl_itself()
+    {
+        await using var ensemble = await EnsembleRun.StartAsync(
+            new EnsemblePlan(ServerKind.Quoll, ServerKind.Apache) { Settings = [Key], Leader = 2 });
+        await using var client = await LogInAsync(ensemble.Servers[0]);
+        await client.CreateAsync("/app", "", Closed);
+
+        await client.CreateAsync("/app/a");
+
+        Assert.Equal([Owner], (await client.GetAclAsync("/app/a")).Entries);
+    }
+
+    [Fact]
     public async Task Doctor_reports_a_missing_reload_an_open_ancestor_and_an_unreadable_acl()
     {
         await using var server = await StartAsync();
@@ -214,11 +283,11 @@ public sealed class InheritedAclTests
         var inApp = new InProcessShell($"{server.Address}/app") { Input = export };
         var undo = $"restore {server.ConfigFile} --subtree /old --into /app/undo --overwrite";
 
-        await AssertNotesAsync(shell, "cp -r /old /app/cp", "5 new znodes get the parent's ACL");
+        await AssertNotesAsync(shell, "cp -r /old /app/cp", "5 new znodes get the ACL of a closed parent");
         await AssertNotesAsync(shell, "mv /moved /app/mv", "2 new znodes get");
         await AssertNotesAsync(shell, undo, "5 new znodes get");
         await AssertNotesAsync(shell, undo, "0 have changed");
-        await AssertNotesAsync(inApp, "import /new/import", "/new will be created with the ACL of the znode above");
+        await AssertNotesAsync(inApp, "import /new/import", "/new will be created, as by put");
         await AssertNotesAsync(inApp, "import /new/import --overwrite --acls replace", "5 existing znodes keep");
 
         Assert.Equal([Owner], (await client.GetAclAsync("/app/mv/a")).Entries);
@@ -264,9 +333,23 @@ public sealed class InheritedAclTests
         var answer = await api.SendAsync(HttpMethod.Post, "restore/app", new { since, until });
         await api.SendAsync(HttpMethod.Post, "znodes/app/new", new { data = "" });
 
+        var invalid = new { acl = (object[])[Entry("world", "anyone"), Entry("ip", "nowhere"), Entry("no", "x")] };
+        var refusal = await api.SendAsync(HttpMethod.Put, "acls/app/new", invalid, 400);
+        Assert.Contains("the entry ip:nowhere:r", refusal.GetRawText(), Ordinal);
+        var childAcl = (await api.GetAsync("znodes/app")).GetProperty("childAcl");
+        Assert.Equal(Owner.Id, Assert.Single(childAcl.EnumerateArray()).GetProperty("id").GetString());
         Assert.Contains("2 new znodes get", answer.GetRawText(), Ordinal);
         foreach (var path in (string[])["/app/a", "/app/a/b", "/app/new"])
             Assert.Equal([Owner], (await client.GetAclAsync(path)).Entries);
+
+        static object Entry(string scheme, string id) => new { scheme, id, permissions = "r" };
+    }
+
+    private static async Task<ZooKeeperClient> LogInAsync(ServerProcess server)
+    {
+        var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        await client.AddAuthAsync(Credential.Digest("ann", "pw"));
+        return client;
     }
 
     private static async Task AssertNotesAsync(InProcessShell shell, string command, string text)

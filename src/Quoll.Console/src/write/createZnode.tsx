@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { inherit, isOpen, passedOn } from '../acl';
+import { inherit, isOpen } from '../acl';
 import type { Acl, Made, Znode } from '../answers';
 import { ask, Refusal } from '../api';
 import { Ask } from '../dialog';
@@ -18,7 +18,7 @@ const KINDS: [string, { kind: string; sequential: boolean }][] = [
 export function CreateZnode({ parent, close, created }: { parent: Znode; close: () => void; created: (znode: Znode | Made) => void }) {
   const { name: user } = useUser(),
     [seen, see] = useState(parent),
-    [inherited, setInherited] = useState(() => inherit(passedOn(parent), user));
+    [inherited, setInherited] = useState(() => inherit(parent.childAcl, user));
   const [name, type] = useState(''),
     [data, setData] = useState(''),
     [kind, choose] = useState(0),
@@ -32,7 +32,7 @@ export function CreateZnode({ parent, close, created }: { parent: Znode; close: 
     if (now.aversion === seen.aversion && now.czxid === seen.czxid) return;
     see(now);
     if (entries === inherited.acl) {
-      const next = inherit(passedOn(now), user);
+      const next = inherit(now.childAcl, user);
       setInherited(next);
       acl.set(next.acl);
     }
@@ -46,7 +46,7 @@ export function CreateZnode({ parent, close, created }: { parent: Znode; close: 
     const made = await change<Znode | Made>('POST', `znodes${encodePath(below(parent.path, name))}`, {
       data: toBase64(new TextEncoder().encode(data)),
       ...KINDS[kind]![1],
-      acl: entries,
+      acl: showsEditor ? entries : undefined,
     });
     if (isOpen(entries) && 'acl' in made && !isOpen(made.acl))
       throw new Refusal('changed', `${made.path} was created, but with a closed ACL: the setting inheritAcls replaces an open one.`);

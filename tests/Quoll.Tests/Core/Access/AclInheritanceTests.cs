@@ -167,6 +167,22 @@ public sealed class AclInheritanceTests
     }
 
     [Fact]
+    public void Without_the_delete_permission_a_session_deletes_only_its_own_ephemeral_znodes_below_the_key()
+    {
+        var other = _driver.Connect();
+        _client.Do(Create("/elsewhere", Owner with { Permissions = 7 }));
+        _client.Do(Ask.SetAcl("/app", -1, Owner with { Permissions = 7 }));
+        _client.Do(Create("/app/persistent"));
+        foreach (var path in (string[])["/app/lock", "/elsewhere/lock"])
+            _client.Do(Ask.Create(path, "", CreateMode.Ephemeral));
+
+        Assert.Equal(ErrorCode.NoAuth, other.ErrorOf(Ask.Delete("/app/lock")));
+        Assert.Equal(ErrorCode.NoAuth, _client.ErrorOf(Ask.Delete("/app/persistent")));
+        Assert.Equal(ErrorCode.NoAuth, _client.ErrorOf(Ask.Delete("/elsewhere/lock")));
+        Assert.Equal(ErrorCode.Ok, _client.ErrorOf(Ask.Delete("/app/lock")));
+    }
+
+    [Fact]
     public void An_inherited_acl_counts_against_the_size_of_a_transaction()
     {
         _client.Do(Ask.SetAcl("/app", -1, Owner, new AclLine(1, "digest", "a:" + new string('x', 800_000))));

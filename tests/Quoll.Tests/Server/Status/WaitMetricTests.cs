@@ -123,7 +123,8 @@ public sealed class WaitMetricTests
     [InlineData(Waited, "disk quorum election draining budget rate_limit busy login audit")]
     [InlineData(
         "quoll_election_connections_closed_total",
-        "timeout history_replaced same_epoch moves_not_logged config_changed buffer_full extensions_ended")]
+        "timeout history_replaced same_epoch moves_not_logged config_changed buffer_full extensions_ended "
+        + "inheritance_ended")]
     public void Each_reason_keeps_its_label(string metric, string labels) =>
         Assert.Empty(labels.Split(' ').Except(Read(new PeerDriver().Peer, metric).Select(reading => reading.Label)));
 
