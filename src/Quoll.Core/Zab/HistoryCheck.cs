@@ -48,6 +48,11 @@ internal sealed class HistoryCheck(Ensemble ensemble, MasterPort master, long ep
 
     private EpochTable Own => ensemble.Keeper.Table;
 
+    private string AdviceOnCandidate =>
+        $". No quorum follows server {master.Server}. If its data is restored or outdated, its zxids can still be "
+        + $"higher. Then do not rejoin this server, but run quoll rejoin on server {master.Server}, with "
+        + $"--from {ensemble.Self}";
+
     private Zxid Mark => ensemble.Keeper.Mark;
 
     /// <summary>True if the master's table shows that it lacks this transaction of the learner.</summary>
@@ -113,7 +118,7 @@ internal sealed class HistoryCheck(Ensemble ensemble, MasterPort master, long ep
     private Refusal Lacks(Zxid end) =>
         Refuse(
             $"the leader lacks acknowledged writes that this server has. Those writes go up to zxid {Mark}, and the "
-            + $"leader's history ends at {end}");
+            + $"leader's history ends at {end}{(info is { IsEstablished: false } ? AdviceOnCandidate : "")}");
 
     private Refusal Refuse(string why) => new(why, info?.IsEstablished ?? true);
 }

@@ -30,6 +30,6 @@ internal static class ConflictText
     {
         var file = config.File is { } path ? Path.GetFullPath(path) : "zoo.cfg";
         return "A rejoin moves the local files aside and copies the leader's data, so writes that exist only here are "
-            + $"lost. To rejoin, run: quoll rejoin {ShellQuote.Quote(file)} --from {from}";
+            + $"lost. To give them up, run: quoll rejoin {ShellQuote.Quote(file)} --from {from}";
     }
 }

@@ -38,4 +38,25 @@ public sealed class FullVoterTests
         Assert.EndsWith("because server 1 has a full disk.", printed[0], StringComparison.Ordinal);
         await shell.DoAsync("reconfig", "-remove", "1");
     }
+
+    [Fact]
+    public async Task A_member_that_starts_with_a_full_disk_says_why_it_does_not_join()
+    {
+        using var disk = Mount.Of("tmpfs", 16);
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(3) with
+        {
+            Leader = 3,
+            NamesClientPorts = true,
+            OwnSettings = id => id == 1 ? [$"dataLogDir={disk.Path}", "preAllocSize=64"] : [],
+        });
+        var (full, shell) = (ensemble.Servers[0], new QuollShell(ensemble.Servers[2].Address));
+        await full.StopAsync();
+        disk.Fill();
+        await shell.ScriptAsync($"create /large {new string('x', 100_000)}", "leader 2");
+
+        full.Begin();
+        await full.UntilSaidAsync("the transaction log disk is full");
+
+        Assert.Contains($"{full.Address} has a full disk", string.Concat((await shell.RunAsync("doctor", "--all")).Printed));
+    }
 }

@@ -1,4 +1,5 @@
 using Quoll.Admin.Commands;
+using Quoll.Core;
 using Quoll.Core.Roles;
 using Quoll.Protocol;
 using Quoll.Server.Config;
@@ -51,6 +52,21 @@ public sealed class RestoredMemberTests : IDisposable
         Replace(Restore(backup, laterEpochs), 1);
 
         AssertLaterWriteIsKept();
+    }
+
+    [Fact]
+    public void The_only_other_member_advises_to_rejoin_the_restored_one()
+    {
+        var backup = _ensemble[1].Reloaded();
+        Write("/later");
+        Replace(Restore(backup), 1);
+
+        _ensemble.Crash(1, 2, 3);
+        _ensemble.Start(1, 2);
+        _ensemble.Run(2 * UntilConflict);
+
+        Assert.Contains(_ensemble[2].Notices, notice => notice is { Kind: NoticeKind.HistoryConflict, Text: { } text }
+            && text.EndsWith("run quoll rejoin on server 1, with --from 2", StringComparison.Ordinal));
     }
 
     [Fact]
