@@ -26,6 +26,8 @@ internal static class TcpOptions
     public static bool IsClosedByOtherSide(this Socket socket)
     {
         const int Info = 11, Closed = 7, CloseWait = 8;
+        if (!OperatingSystem.IsLinux())
+            return false;
         Span<byte> state = stackalloc byte[1];
         socket.GetRawSocketOption(Tcp, Info, state);
         return state[0] is Closed or CloseWait;

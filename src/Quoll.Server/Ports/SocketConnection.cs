@@ -38,7 +38,7 @@ internal class SocketConnection(Socket socket, int bufferSize = SocketConnection
         {
             try
             {
-                return OperatingSystem.IsLinux() && socket.IsClosedByOtherSide();
+                return socket.IsClosedByOtherSide();
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {

@@ -76,15 +76,16 @@ public sealed class UnnamedAclTests(RecipeServers servers)
 
     [Theory]
     [EachServer]
-    public async Task A_parent_that_forbids_deletes_costs_the_counter_but_not_the_data(ServerKind kind)
+    public async Task Below_a_parent_that_forbids_deletes_the_counter_is_raised_too(ServerKind kind)
     {
         var shell = await ShellAsync(kind, "ip:127.0.0.1:crw");
         var import = shell with { Input = """{"path":"","data":"kept","sequenceCounter":5}""" };
 
-        var (code, _, errors) = await import.RunAsync($"import /prod/app {Login}");
+        await import.DoAsync($"import /prod/app {Login}");
 
-        Assert.Equal((1, "kept"), (code, (await shell.DoAsync("get /prod/app")).Output.Trim()));
-        Assert.Contains("--counters children", errors);
+        Assert.Equal(
+            """{"path":"","data":"kept","acl":"ip:127.0.0.1:crw","sequenceCounter":5}""",
+            (await shell.DoAsync("export /prod/app")).Output.Trim());
     }
 
     [Theory]

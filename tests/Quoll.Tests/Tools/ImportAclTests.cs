@@ -29,7 +29,8 @@ public sealed class ImportAclTests
         await Copying.CreateParentsAsync(client, root, Token);
         await plan.ApplyAsync(Assert.Fail);
 
-        string[] notices = closes ? ["2 new znodes get the ACL of a closed parent"] : [];
+        string[] notices = closes ? ["2 new znodes get the ACL of a closed parent"]
+            : hasLogin ? ["Anyone can use 2 new znodes without a login. The first is /new"] : [];
         Assert.Equal(notices, plan.Notices.Select(line => line.Split(',')[0]));
         Assert.Equal(closes ? Closed : AclEntry.Open, await AclAsync(client, $"{root}/child"));
     }
@@ -69,7 +70,10 @@ public sealed class ImportAclTests
         var plan = await PlanAsync(client, Overwrite.Nothing, ("/app", acl), ("/app/a", null), ("/app/a/b", null));
         await plan.ApplyAsync(Assert.Fail);
 
-        Assert.Contains("a temporary entry is added", Assert.Single(plan.Notices), StringComparison.Ordinal);
+        Assert.Collection(
+            plan.Notices,
+            first => Assert.StartsWith("Anyone can use 2 new znodes", first, StringComparison.Ordinal),
+            second => Assert.Contains("a temporary entry is added", second, StringComparison.Ordinal));
         Assert.Equal(acl, await AclAsync(client, "/app"));
         Assert.Equal(AclEntry.Open, await AclAsync(client, "/app/a"));
         Assert.Equal(AclEntry.Open, await AclAsync(client, "/app/a/b"));

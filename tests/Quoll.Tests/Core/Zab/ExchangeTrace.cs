@@ -6,7 +6,10 @@ using Quoll.Protocol.Records;
 
 namespace Quoll.Tests.Core.Zab;
 
-/// <summary>Records what the servers of an ensemble do, one line for each effect and notice. Pings are left out.</summary>
+/// <summary>
+/// Records what the servers of an ensemble do, one line for each effect and notice. Pings and the reports of
+/// <c>inheritAcls</c> are left out.
+/// </summary>
 internal sealed class ExchangeTrace
 {
     private readonly List<string> _lines = [];
@@ -77,7 +80,7 @@ internal sealed class ExchangeTrace
             case PeerEffectKind.Send:
                 _lines.AddRange(
                     from packet in Packet.All(bytes)
-                    where packet.Type != PacketType.Ping
+                    where packet.Type is not (PacketType.Ping or PacketType.InheritAcls)
                     select $"{server} -> {to}  {packet.Type}{(packet.Zxid.Value == -1 ? "" : $" {packet.Zxid}")}");
                 break;
             default:
