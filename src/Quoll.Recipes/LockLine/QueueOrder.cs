@@ -34,6 +34,9 @@ internal sealed class QueueOrder(string[] names)
 
     public string[] Names => names;
 
+    /// <summary>The parent is a <see cref="SignedContainer"/>.</summary>
+    public bool IsSigned { get; init; }
+
     public QueuePosition PositionOf(string ours, QueueKind recipe, int leases = 1)
     {
         if (!QueueEntry.TryParse(ours, out var own))

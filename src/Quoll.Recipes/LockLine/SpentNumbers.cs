@@ -33,8 +33,10 @@ internal static class SpentNumbers
             if (acl.Any(entry => entry.IsMasked))
                 throw Refused(parent);
             var znode = await client.GetAsync(parent).ConfigureAwait(false);
-            var mode = znode.Stat.EphemeralOwner == Container ? CreateMode.Container : CreateMode.Persistent;
-            await client.CommitAsync(new Transaction()
+            var keep = $"{parent}/{SignedContainer.Child}";
+            var isKept = await client.ExistsAsync(keep).ConfigureAwait(false) is { DataLength: 0 };
+            var mode = znode.Stat.EphemeralOwner == Container && !isKept ? CreateMode.Container : CreateMode.Persistent;
+            await client.CommitAsync((isKept ? new Transaction().Delete(keep) : new Transaction())
                 .Delete(parent, znode.Stat.Version)
                 .Create(parent, znode.Data, new CreateOptions { Mode = mode, Acl = acl })).ConfigureAwait(false);
         }

@@ -17,7 +17,7 @@ internal interface IFence
     /// <summary>A check has failed, and the znode has this version now.</summary>
     void Learn(int version);
 
-    /// <summary>Throws if the owner must not make these changes.</summary>
+    /// <summary>Is called just before changes are sent. Throws if the owner must not make them.</summary>
     void Validate(Transaction changes);
 
     /// <summary>The znode is gone. Its watch reports that too, but perhaps after the owner has asked IsLost.</summary>

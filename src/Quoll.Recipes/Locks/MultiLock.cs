@@ -13,8 +13,8 @@ public sealed class MultiLock
     private readonly TimeProvider _time;
 
     /// <param name="client">The client whose session holds the locks.</param>
-    /// <param name="paths">The locks' paths. Duplicates count once. Do not store data in these znodes: if the
-    /// recipe creates one, the server deletes it after its last use.</param>
+    /// <param name="paths">The locks' paths. Duplicates count once. If the recipe creates one of these
+    /// znodes, the server deletes it after its last use, unless a holder has stored data there.</param>
     /// <param name="options">The contender's identity, and the style of its znodes' names.</param>
     public MultiLock(ZooKeeperClient client, IEnumerable<string> paths, LockOptions? options = null)
     {

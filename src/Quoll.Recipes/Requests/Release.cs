@@ -35,8 +35,7 @@ internal static class Release
                 // In these cases the znode is gone, or goes with its session.
                 if (e.Error is ErrorCode.NoNode or ErrorCode.SessionExpired or ErrorCode.AuthFailed)
                     return null;
-                var log = bound.Options.LoggerFactory is null ? new StandardErrorLogger() : bound.Logger;
-                log.ReleaseRefused(e.Message);
+                StandardErrorLogger.OrLoggerOf(bound).ReleaseRefused(e.Message);
                 return e;
             }
         }

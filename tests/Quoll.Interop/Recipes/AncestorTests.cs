@@ -58,7 +58,7 @@ public sealed class AncestorTests
         Assert.Equal(Uses(client).Keys.Order(), (await client.GetChildrenAsync("/tenants")).Names.Order());
     }
 
-    private static async Task<ServerProcess> StartAsync(ServerKind kind) => kind == ServerKind.Quoll
+    internal static async Task<ServerProcess> StartAsync(ServerKind kind) => kind == ServerKind.Quoll
         ? await ServerProcess.StartAsync(kind, Often)
         : await ServerProcess.StartAsync(kind, new Dictionary<string, string> { ["JAVA_TOOL_OPTIONS"] = $"-D{Often}" });
 
@@ -106,7 +106,7 @@ public sealed class AncestorTests
     }
 
     // A server deletes one level of containers at each check, and this chain is deeper than any recipe's.
-    private static async Task UntilContainersAreDeletedAsync(ZooKeeperClient client)
+    internal static async Task UntilContainersAreDeletedAsync(ZooKeeperClient client)
     {
         var path = "";
         for (var depth = 0; depth < 8; depth++)

@@ -62,6 +62,28 @@ public sealed class NeighbourLockTests(RecipeServers servers)
 
     [Theory]
     [EachServer]
+    public async Task Kazoo_and_Curator_take_turns_on_a_path_that_keeps_its_data(ServerKind kind)
+    {
+        var (root, addresses) = (await servers.CreateRootAsync(kind), await servers.AddressesAsync(kind));
+        await using var client = await servers.ConnectAsync(kind, root);
+        await client.CreateAsync(HeldMark.Parent);
+        var mutex = new DistributedLock(client, "/lock", new LockOptions { NameStyle = NameStyle.Kazoo });
+        await using (await mutex.AcquireAsync())
+            await client.SetAsync("/lock", "data");
+
+        using var kazoo = ClientProgram.Python("kazoo_locks.py", addresses + root);
+        await TakeTurnsAsync(client, kazoo, "lock", mutex.AcquireAsync, mutex.GetContendersAsync);
+        await kazoo.FinishAsync();
+        using var curator = CuratorProgram.Start("CuratorLocks.java", addresses + root);
+        mutex = new DistributedLock(client, "/lock");
+        await TakeTurnsAsync(client, curator, "lock", mutex.AcquireAsync, mutex.GetContendersAsync);
+        await curator.FinishAsync();
+
+        Assert.Contains("keep", (await client.GetChildrenAsync("/lock")).Names);
+    }
+
+    [Theory]
+    [EachServer]
     public async Task Curators_request_to_revoke_neither_passes_the_lock_on_nor_moves_a_waiter(ServerKind kind)
     {
         var (root, addresses) = (await servers.CreateRootAsync(kind), await servers.AddressesAsync(kind));

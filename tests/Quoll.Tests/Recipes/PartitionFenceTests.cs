@@ -97,15 +97,15 @@ public sealed class PartitionFenceTests : PartitionScene
     }
 
     [Fact]
-    public async Task A_lock_is_a_fence_too_but_its_container_gets_no_data()
+    public async Task A_lock_is_a_fence_too_and_its_container_keeps_data()
     {
         await Admin.CreateAsync(Cursor);
         var held = await new DistributedLock(Client, "/lock").AcquireAsync();
         var onLock = new EnqueueOptions { Fence = held.Fenced, With = new Transaction().Set("/lock", "x"u8.ToArray()) };
 
         await EnqueueAsync(Client, held.Fenced);
-        await Assert.ThrowsAsync<InvalidOperationException>(
-            async () => await new WorkQueue(Client, "/mail").EnqueueAsync(default, onLock));
+        await new WorkQueue(Client, "/other").EnqueueAsync(default, onLock);
+        Assert.NotNull(await Client.ExistsAsync("/lock/keep"));
         await held.DisposeAsync();
 
         await Assert.ThrowsAsync<LockLostException>(() => EnqueueAsync(Client, held.Fenced));
