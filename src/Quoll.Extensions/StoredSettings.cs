@@ -23,6 +23,7 @@ internal sealed class StoredSettings(Dictionary<string, string?> values)
     public static StoredSettings Of(CachedZnode? root, StoredSettings earlier, ILogger logger)
     {
         var values = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
+        var sources = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
         foreach (var child in root?.Children.Values ?? [])
             Add(child.Name, child);
         return new StoredSettings(values) { Exists = root is not null };
@@ -36,9 +37,11 @@ internal sealed class StoredSettings(Dictionary<string, string?> values)
                 foreach (var (name, value) in kept.DefaultIfEmpty(new(key, null)))
                     values[name] = value;
             }
-            else if (znode.Data.Length > 0)
+            else if (Encoding.UTF8.GetString(znode.Data.Span).TrimStart('\uFEFF') is not "" and var text)
             {
-                values[key] = Encoding.UTF8.GetString(znode.Data.Span);
+                if (sources.TryGetValue(key, out var other))
+                    logger.SettingNotReadable(other, $"{znode.Path} gives the same key. Delete one of the two");
+                (values[key], sources[key]) = (text, znode.Path);
             }
 
             foreach (var (name, child) in znode.Children)

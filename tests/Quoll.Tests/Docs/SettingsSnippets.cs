@@ -10,7 +10,10 @@ internal static class SettingsSnippets
 
     private static ZooKeeperConfigurationOptions WithCheck(ZooKeeperConfigurationOptions options)
     {
-        options.Check = settings => ArgumentOutOfRangeException.ThrowIfNegative(settings.GetValue<int>("Limit"));
+        options.Check = settings =>
+            ArgumentOutOfRangeException.ThrowIfNegative(settings.Get<OrderSettings>()?.Limit ?? 0);
         return options;
     }
+
+    private sealed record OrderSettings(int Limit = 0, bool IsOpen = true);
 }

@@ -128,13 +128,12 @@ public sealed class EarlyStartTests : IDisposable
     [InlineData("ZooKeeper:Digest=bob:new", "without the client's login")]
     [InlineData("ZooKeeper:Sasl=bob:secret", "without the client's login")]
     [InlineData("ZooKeeper:Tls=true", "without the client's TLS")]
-    public async Task The_host_refuses_to_start_if_the_early_start_has_lacked_a_setting(string late, string message)
+    public void The_host_is_not_built_if_the_early_start_has_lacked_a_setting(string late, string message)
     {
         var builder = WithProvider(NewBuilder("ZooKeeper:Digest=bob:old"));
         builder.Configuration.AddCommandLine([late]);
-        using var host = builder.Build();
 
-        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
+        var refusal = Assert.Throws<InvalidOperationException>(builder.Build);
 
         Assert.Contains(message, refusal.Message, StringComparison.Ordinal);
     }

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Text.RegularExpressions;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
@@ -254,6 +256,62 @@ public sealed class ConfigurationTests : IDisposable
         using var configuration = (ConfigurationRoot)Read(zk, SettingsSnippets.Check);
 
         Assert.Equal("10", configuration["Limit"]);
+    }
+
+    [Theory]
+    [InlineData(true), InlineData(false)]
+    public async Task A_copy_that_fails_the_check_is_not_used_and_the_log_says_why(bool isServerUp)
+    {
+        await using var zk = await Ensembles.StartAsync();
+        await using var client = zk.CreateClient();
+        await client.PutAsync("/config/IsOpen", "yes");
+        Read(zk).Providers.OfType<IDisposable>().Single().Dispose();
+        if (!isServerUp)
+            await zk.Servers[0].StopAsync();
+        ConcurrentQueue<string> lines = [];
+        using var logs = LoggerFactory.Create(logging => logging.AddFakeLogging(fake => fake.OutputSink = lines.Enqueue));
+
+        Assert.Throws<InvalidOperationException>(() => Read(zk, SettingsSnippets.Check, logs: logs));
+
+        Assert.Contains(lines, line => Regex.IsMatch(line, "is not used, because it fails the check: .*IsOpen"));
+    }
+
+    [Fact]
+    public async Task A_listener_that_throws_degrades_the_health_until_a_change_suits_it()
+    {
+        await using var zk = await Ensembles.StartAsync();
+        await using var client = zk.CreateClient();
+        await FillAsync(client);
+        using var configuration = (ConfigurationRoot)Read(zk);
+        using var watching = ChangeToken.OnChange(
+            configuration.GetReloadToken, () => { _ = configuration.GetValue<int>("Limits:Items"); });
+
+        foreach (var (value, status) in new[] { ("many", HealthStatus.Degraded), ("7", HealthStatus.Healthy) })
+        {
+            await client.SetAsync("/config/Limits/Items", value);
+            using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+            while (HealthCheckResult.Healthy().WithSettingsOf(configuration).Status != status)
+                await client.SyncAsync("/", limit.Token);
+        }
+    }
+
+    [Fact]
+    public async Task A_byte_order_mark_is_no_part_of_a_value_and_two_znodes_with_one_key_cause_a_warning()
+    {
+        await using var zk = await Ensembles.StartAsync();
+        await using var client = zk.CreateClient();
+        await FillAsync(client);
+        await client.PutAsync("/config/Currency", "\uFEFFJPY");
+        await client.PutAsync("/config/Empty", "\uFEFF");
+        await client.PutAsync("/config/colour", "red");
+        ConcurrentQueue<string> lines = [];
+        using var logs = LoggerFactory.Create(logging => logging.AddFakeLogging(fake => fake.OutputSink = lines.Enqueue));
+
+        using var configuration = (ConfigurationRoot)Read(zk, logs: logs);
+
+        Assert.Equal(("JPY", null), (configuration["Currency"], configuration["Empty"]));
+        var (ignored, used) = configuration["Colour"] == "red" ? ("Colour", "colour") : ("colour", "Colour");
+        Assert.Contains(lines, line => Regex.IsMatch(line, $"/config/{ignored} was not .* /config/{used} gives the same"));
     }
 
     [Fact]
