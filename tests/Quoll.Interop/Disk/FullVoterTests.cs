@@ -43,7 +43,7 @@ public sealed class FullVoterTests
     public async Task A_member_that_starts_with_a_full_disk_says_why_it_does_not_join()
     {
         using var disk = Mount.Of("tmpfs", 16);
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(3) with
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(3, Reconfig) with
         {
             Leader = 3,
             NamesClientPorts = true,

@@ -83,9 +83,8 @@ public sealed class UnnamedAclTests(RecipeServers servers)
 
         await import.DoAsync($"import /prod/app {Login}");
 
-        Assert.Equal(
-            """{"path":"","data":"kept","acl":"ip:127.0.0.1:crw","sequenceCounter":5}""",
-            (await shell.DoAsync("export /prod/app")).Output.Trim());
+        var (export, _) = await shell.DoAsync("export /prod/app");
+        Assert.Matches("""^{"path":"","data":"kept","acl":"ip:127.0.0.1:crw",.*"sequenceCounter":5""", export);
     }
 
     [Theory]

@@ -59,9 +59,8 @@ public sealed class RestoredMemberTests : IDisposable
     {
         var backup = _ensemble[1].Reloaded();
         Write("/later");
-        Replace(Restore(backup), 1);
+        Install(Restore(backup), 1);
 
-        _ensemble.Crash(1, 2, 3);
         _ensemble.Start(1, 2);
         _ensemble.Run(2 * UntilConflict);
 
@@ -122,8 +121,15 @@ public sealed class RestoredMemberTests : IDisposable
         return Path.GetDirectoryName(snapshot)!;
     }
 
-    // Stops all members, gives some of them the folder's files, and starts all.
     private void Replace(string folder, params long[] members)
+    {
+        Install(folder, members);
+        _ensemble.Start(1, 2, 3);
+        _ensemble.Run(UntilConflict);
+    }
+
+    // Stops all members, and gives some of them the folder's files.
+    private void Install(string folder, params long[] members)
     {
         _ensemble.Crash([.. ((long[])[1, 2, 3]).Where(id => _ensemble[id].IsUp)]);
         foreach (var disk in members.Select(id => _ensemble[id].Disk))
@@ -134,9 +140,6 @@ public sealed class RestoredMemberTests : IDisposable
             foreach (var file in Directory.GetFiles(folder))
                 disk.Put(LogFiles.PathOf(Path.GetFileName(file)), File.ReadAllBytes(file));
         }
-
-        _ensemble.Start(1, 2, 3);
-        _ensemble.Run(UntilConflict);
     }
 
     // The restored member stays out, unless the others begin an epoch above its own. It then copies their data.
