@@ -43,6 +43,8 @@ internal static partial class InitNames
     /// <summary>The host as it is written before a port.</summary>
     public static string Bracketed(string host) => host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host;
 
+    public static bool IsWord(string name) => Word().IsMatch(name);
+
     public static string FolderOf(string host) => host.Replace(':', '_');
 
     private static string Server(string name)

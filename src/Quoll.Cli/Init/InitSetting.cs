@@ -9,7 +9,7 @@ internal sealed partial record InitSetting(string Key, string Value)
 {
     public int? ServerId => Entry().IsMatch(Key) ? int.Parse(Key.Split('.')[1], CultureInfo.InvariantCulture) : null;
 
-    public static InitSetting Parse(string text) => OneLine().Match(text) is { Success: true } parts
+    public static InitSetting Parse(string text) => OneLine().Match(text.Trim()) is { Success: true } parts
         ? new(ConfigKeys.Canonical(parts.Groups[1].Value), parts.Groups[2].Value.Trim())
         : throw new UsageException("--set: expected key=value on one line, or key= to remove the key.");
 
@@ -27,7 +27,7 @@ internal sealed partial record InitSetting(string Key, string Value)
         var (key, _) => key.Apply(new ServerConfig(), Value) is null ? $"expected {key.Expected}." : null,
     };
 
-    [GeneratedRegex(@"\A([\w.-]+)=([^\p{Cc}\p{Zl}\p{Zp}]*)\z")]
+    [GeneratedRegex(@"\A([\w.-]+) *=([^\p{Cc}\p{Zl}\p{Zp}]*)\z")]
     private static partial Regex OneLine();
 
     [GeneratedRegex(@"\Aserver\.[1-9][0-9]{0,2}\z")]

@@ -180,7 +180,7 @@ internal sealed class AccessControl(PeerOptions options)
     };
 
     // The rest must be a plain name, so that neither a host name nor a subject with further attributes matches.
-    private bool HasSuperPrefix(string subject) => options.SuperPrefix is { } prefix
+    public bool HasSuperPrefix(string subject) => options.SuperPrefix is { } prefix
         && subject.StartsWith(CommonName + prefix, StringComparison.Ordinal)
         && IsPlainName(subject[(CommonName.Length + prefix.Length)..]);
 

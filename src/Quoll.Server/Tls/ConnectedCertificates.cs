@@ -69,6 +69,17 @@ internal sealed class ConnectedCertificates(RevokedList revoked)
         }
     }
 
+    /// <summary>Up to 100 connected subjects for each of up to 20 issuers.</summary>
+    public Dictionary<string, string[]> SubjectsByIssuer()
+    {
+        lock (_gate)
+        {
+            return _open.Where(entry => !entry.Connection.MayBeWord)
+                .GroupBy(entry => entry.Connection.Certificate!.Issuer, entry => entry.Subject).Take(20)
+                .ToDictionary(same => same.Key, same => same.Distinct().Take(100).ToArray());
+        }
+    }
+
     private sealed class Entry(
         ConnectedCertificates all, SecureConnection connection, string[] texts, DateTimeOffset begins,
         DateTimeOffset ends) : IDisposable

@@ -98,6 +98,49 @@ public sealed class InstallScriptTests
         """);
 
     [Fact]
+    public Task A_renewal_from_an_older_copy_installs_its_list_but_keeps_the_newer_certificate() => RunAsync("""
+        cp -r prod copy
+        until [ "$(date +%s)" -gt "$(stat -c %Y $home/server.pem)" ]; do :; done
+        quoll init prod --renew --days 700
+        works --renew
+        quoll init copy --revoke app
+        (home=copy/servers/127.0.0.1; works --renew; is_installed revoked-certificates)
+        grep "Kept .*/server.pem (valid until $(date -ud '700 days' +%Y)-..-..)" said
+        is_installed server.pem
+        """);
+
+    [Fact]
+    public Task Lists_from_Windows_are_merged_or_refused_with_the_cause() => RunAsync("""
+        list=revoked-certificates
+        quoll init prod --revoke app
+        cp $home/$list clean
+        printf '\357\273\277# broken by an earlier merge\r\n' >> etc/$list
+        { printf '\357\273\277'; sed 's/$/\r/' clean; } > $home/$list
+        sed -i 's/$/\r/' $home/myid $home/session-secret
+        works --renew
+        grep 'new lines: 1' said
+        grep -v broken etc/$list | cmp - clean
+
+        cp etc/$list merged
+        iconv -f UTF-8 -t UTF-16 clean > $home/$list
+        for mode in --renew --update --replace; do refuses $mode 'or the file is UTF-16'; done
+        { cat clean; echo CN=typo; } > $home/$list
+        refuses --renew 'line 3 is neither'
+        cmp merged etc/$list
+        sed -i 's/$/\r/' $home/install.sh
+        refuses --renew 'has CRLF line ends'
+        """);
+
+    [Fact]
+    public Task An_update_is_refused_while_the_server_is_starting_but_a_revocation_is_not() => RunAsync("""
+        tool systemctl 'echo activating; exit 3'
+        quoll init prod --set maxCnxns=500 --revoke app
+        refuses --update 'is starting'
+        works --renew
+        is_installed revoked-certificates
+        """);
+
+    [Fact]
     public Task A_new_CA_waits_until_the_server_has_reloaded_the_settings() => RunAsync("""
         quoll init prod --set superCertificatePrefix=
         quoll init prod --change-ca begin

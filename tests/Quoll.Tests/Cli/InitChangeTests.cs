@@ -1,5 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using System.Text.RegularExpressions;
 using Quoll.Cli.Init;
+using Quoll.Server.Tls;
 
 namespace Quoll.Tests.Cli;
 
@@ -53,8 +56,9 @@ public sealed class InitChangeTests : InitScratch
 
         Run(0);
 
-        Assert.Equal([Text("ca.pem"), "old", Text("servers/zk1/server.pem"), config], Earlier("*"));
-        Assert.Equal(config, Text("servers/zk1/zoo.cfg"));
+        string[] versions = [Text("ca.pem"), "old", Text("servers/zk1/server.pem"), config, Text("servers/zk1/zoo.cfg")];
+        Assert.Equal(versions.Order(), Earlier("*").Order());
+        Assert.Equal(config.ReplaceLineEndings("\n"), Text("servers/zk1/zoo.cfg"));
         Assert.Equal(Text("servers/zk2/install.sh"), Text("servers/zk1/install.sh"));
     }
 
@@ -130,11 +134,63 @@ public sealed class InitChangeTests : InitScratch
         Assert.Equal(old, Pem("removed/app/client.pem"));
         Assert.False(Path.Exists(At("clients/app")));
 
-        Run(0, "--clients", "app");
-        var second = Pem("clients/app/client.pem");
-        Assert.False(IsRevoked(second));
+        Assert.Contains("locks that name out for good", Run(1, "--clients", "app"), StringComparison.Ordinal);
         Run(0, "--remove", "app");
-        Assert.True(IsRevoked(second));
+    }
+
+    [Fact]
+    public void A_copy_from_before_a_removal_issues_no_key_that_works()
+    {
+        var before = Files("*").ToDictionary(file => file, File.ReadAllBytes);
+        Run(0, "--remove", "app");
+        var installed = RevokedList.Read(At("servers/zk1/revoked-certificates"));
+        Directory.CreateDirectory(At("clients/app"));
+        foreach (var (file, bytes) in before)
+            File.WriteAllBytes(file, bytes);
+
+        Now = Now.AddDays(300);
+        Run(0, "--renew");
+
+        Assert.True(installed.Rejects(Pem("clients/app/client.pem").NotBefore, ["CN=app"]));
+    }
+
+    [Theory]
+    [InlineData("utf-8"), InlineData("utf-16")]
+    public void Files_that_were_saved_on_Windows_get_their_form_back_and_both_forms_stay_known(string encoding)
+    {
+        Run(0, "--set", "maxCnxns=500");
+        var before = Files("*").Where(file => !Regex.IsMatch(file, @"\.(p12|lock|gitattributes)$"))
+            .ToDictionary(file => file, File.ReadAllBytes);
+        foreach (var file in before.Keys)
+            File.WriteAllText(file, Text(file).ReplaceLineEndings("\r\n"), Encoding.GetEncoding(encoding));
+        var converted = File.ReadAllBytes(At("servers/zk1/zoo.cfg"));
+
+        Run(0, "--set", " maxCnxns = 500\r");
+
+        var earlier = Directory.GetFiles(At("servers/zk1/earlier")).Select(File.ReadAllBytes).ToList();
+        Assert.Contains(converted, earlier);
+        foreach (var (file, bytes) in before)
+        {
+            if (file.StartsWith(At("servers/zk1/earlier"), StringComparison.Ordinal))
+                Assert.Contains(bytes, earlier);
+            else if (!file.Contains("earlier", StringComparison.Ordinal))
+                Assert.Equal(bytes, File.ReadAllBytes(file));
+        }
+
+        Assert.EndsWith("\n* -text\n", Text(".gitattributes"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_value_that_is_not_UTF8_is_never_rewritten_but_delays_no_revocation()
+    {
+        File.AppendAllText(At("servers/zk1/revoked-certificates"), "# J\u00fcrgen\n", Encoding.Latin1);
+        File.AppendAllText(At("servers/zk1/zoo.cfg"), "ssl.keyStore.password=J\u00fcrgen\n", Encoding.Latin1);
+        var before = File.ReadAllBytes(At("servers/zk1/zoo.cfg"));
+
+        Assert.Contains("not UTF-8 in line", Run(1, "--set", "maxCnxns=300"), StringComparison.Ordinal);
+        Run(0, "--revoke", "app");
+
+        Assert.Equal(before, File.ReadAllBytes(At("servers/zk1/zoo.cfg")));
     }
 
     [Fact]
