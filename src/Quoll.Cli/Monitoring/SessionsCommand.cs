@@ -66,9 +66,9 @@ internal static class SessionsCommand
         });
         string[] less = [" latency min/avg/max", " queued", " timeout", "last request", " connected"];
 
-        // A further column would shift the fields that scripts count.
-        string?[] users = console.IsTerminal ? [.. clients.Select(client => client.User)] : [];
-        (var heads, rows) = TextTable.WithUsers("user", Heads, rows, users, place: 2);
+        // An earlier place would shift the fields that scripts count.
+        (var heads, rows) = TextTable.WithUsers(
+            "user", Heads, rows, [.. clients.Select(client => client.User)], console.IsTerminal ? 2 : Heads.Length);
         return string.Join('\n', TextTable.Write(heads, rows, TextTable.RoomOf(console), less));
     }
 }

@@ -49,7 +49,7 @@ internal static class TopCommand
             var view = new TopView(before, now, isColoured: false, TextTable.RoomOf(invocation.Console))
             {
                 IsForScripts = !showsAll && !invocation.Console.IsTerminal,
-                ShowsUsers = invocation.Console.IsTerminal,
+                PutsUsersLast = !invocation.Console.IsTerminal,
             };
             var rows = invocation.Console.IsTerminal ? Math.Max(Console.WindowHeight - 2, 22) : int.MaxValue;
             if (invocation.Format == OutputFormat.Json)
@@ -76,7 +76,7 @@ internal static class TopCommand
                 var footer = $"{DateTime.Now:T}, every {period.TotalSeconds} s"
                     + (keys is null ? "" : "; space: refresh; q: quit");
                 var room = TextTable.RoomOf(invocation.Console);
-                var lines = new TopView(before, now, isColoured: true, room) { ShowsUsers = true }
+                var lines = new TopView(before, now, isColoured: true, room)
                     .Draw(Console.WindowHeight - 2).Select(line => line.Text).Append("").Append(footer);
                 invocation.Console.Draw($"\e[H{string.Concat(lines.Take(Console.WindowHeight).Select(line => $"{line}\e[K\n"))[..^1]}\e[J");
                 before = now;

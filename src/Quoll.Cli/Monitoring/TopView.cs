@@ -25,8 +25,8 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
     /// <summary>The first line counts only the named servers. Roles and latencies are those of <c>srvr</c>.</summary>
     public bool IsForScripts { get; init; }
 
-    /// <summary>Only for a terminal, because a further column would shift the fields that scripts count.</summary>
-    public bool ShowsUsers { get; init; }
+    /// <summary>In the last column, the users shift no field that a script counts.</summary>
+    public bool PutsUsersLast { get; init; }
 
     /// <summary>If the rows do not suffice, clients and paths are left out; in a narrow terminal, columns.</summary>
     public IEnumerable<ViewLine> Draw(int rows)
@@ -112,7 +112,7 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
         var shown = now.Busiest(before).Take(room).ToList();
         var (heads, cells) = TextTable.WithUsers(
             "USER", ClientHeads, shown.Select(each => Row(each.Client, each.Rate)),
-            ShowsUsers ? [.. shown.Select(each => each.Client.User)] : [], place: 1);
+            [.. shown.Select(each => each.Client.User)], PutsUsersLast ? ClientHeads.Length : 1);
         var table = Table(heads, cells, " QUEUED", " CONNECTED", " LATENCY avg/max", "LAST", "SERVER", "USER");
         var rows = shown.Zip(table.Skip(1), (each, line) => Of(each.Client.Server, line)).ToList();
         var isResult = rows.Exists(row => row.IsResult);
@@ -139,7 +139,7 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
         var where = known < all ? $" on {known} of {all} servers" : "";
         var remark = $"{part} in the last {load.Seconds} s{where}{(load.Sampled ? ", estimated from samples" : "")}";
         (var heads, rows) = TextTable.WithUsers(
-            "USER", LoadHeads, rows, ShowsUsers ? [.. shown.Select(row => row.User)] : [], place: 4);
+            "USER", LoadHeads, rows, [.. shown.Select(row => row.User)], PutsUsersLast ? LoadHeads.Length : 4);
         return ["", .. Table(heads, rows, "SERVER", "USER"), remark];
     }
 

@@ -127,6 +127,8 @@ internal static class WriteCommands
         var source = text == "-" && invocation.Shell.IsSingleCommand && DashMeansInput(invocation, data) ? text : file;
         if (source is null)
             return text is null ? null : ZnodeBytes.Read(text, format);
+        if (source != "-" && Directory.Exists(source))
+            throw new ShellException($"{source} is a folder, but --file needs a file.");
         await using var stream = source == "-" ? Console.OpenStandardInput() : File.OpenRead(source);
         using var read = new MemoryStream();
         await stream.CopyToAsync(read, invocation.Stop);

@@ -28,7 +28,9 @@ internal sealed class SortedArchive(string root, Action<string> warn, int chunkL
     /// <exception cref="CopyException">A line is invalid.</exception>
     public async Task LoadAsync(FileInfo file, CancellationToken stop)
     {
-        var stream = file.OpenRead();
+        var stream = Directory.Exists(file.FullName)
+            ? throw new CopyException($"{file} is a folder, but --file needs a file.")
+            : file.OpenRead();
         _runs.Add(stream);
         if (stream.CanSeek && await IsSortedAsync(stream, stop))
             return;

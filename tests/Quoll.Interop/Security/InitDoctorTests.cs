@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Quoll.Client;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Security;
@@ -35,6 +36,10 @@ public sealed class InitDoctorTests
                     $"{third} no clientPort (folder: 7), ", "enforceQuota=true (folder: none)", "Then restart",
                     "superDigest (folder: set)", "no trust in the CA", "another certificate", "another list of revoked",
                 ]
+            ),
+            (
+                $"quoll init copy --renew; rm -r {Third}/earlier",
+                [$"{third} a certificate that the folder has never had.", "quoll init --renew, install.sh --renew"]
             ),
             ("quoll init copy --set server.3=", ["runs, but is no member in", "another list of members (server.3)"]),
         ];
@@ -75,6 +80,62 @@ public sealed class InitDoctorTests
     }
 
     [Fact]
+    public async Task Clients_are_named_with_their_old_CA_and_their_missing_subtrees()
+    {
+        await using var ensemble = new InitEnsemble();
+        await ensemble.StartAsync("app");
+        await using var app = await ZooKeeperClient.ConnectAsync(ensemble.OptionsOf("app"));
+        await ensemble.RunAsAsync("admin", "quoll create /closed");
+
+        var report = await DoctorAsync(
+            ensemble, "quoll init copy --clients closed,missing --set maxCnxns=7; quoll init copy --change-ca begin");
+
+        Assert.Matches("connected with a certificate of the old CA: .*CN=app", report);
+        Assert.Contains("The ACL of /closed does not admit", report);
+        Assert.Contains("missing has no subtree", report);
+        Assert.Single(Regex.Matches(report, "differs from its folder"));
+        Assert.Matches(@"differs from its folder.* The same holds for \S+, \S+\.", report);
+        Assert.Matches("(?m) CN=app$", await ensemble.RunAsAsync("admin", "quoll sessions"));
+    }
+
+    [Fact]
+    public async Task Beside_the_CA_of_init_another_CA_issues_no_superuser_but_a_chosen_one()
+    {
+        await using var ensemble = new InitEnsemble();
+        await ensemble.StartAsync("app");
+        var server = ensemble.Servers[0];
+
+        // The company's intermediate CA has a name like that of init.
+        await ensemble.RunAsync($$"""
+            new() { openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout $1.key -out $1.pem \
+              -subj "$2" $3; }
+            new root /CN=Company
+            new middle '/CN=Quoll CA 1' '-CA root.pem -CAkey root.key'
+            for name in admin superuser-eve ops app; do
+              new $name /CN=$name '-CA middle.pem -CAkey middle.key -addext basicConstraints=CA:false'
+              cp -r prod/clients/app company-$name
+              cat $name.key $name.pem middle.pem > company-$name/client.pem
+            done
+            cat root.pem >> {{ensemble.FolderOf(server)}}/ca.pem
+            quoll reload {{server.ConfigFile}}
+            """);
+
+        Assert.Equal("app", await ReadersAsync("admin", "superuser-eve", "ops", "app"));
+        await server.UntilSaidAsync("only the CA of quoll init may issue that superuser");
+        var overview = await ensemble.RunAsync("curl -s --cacert prod/ca.pem --cert company-admin/client.pem "
+            + $"https://{server.Place.Address}:{ensemble.ConsolePort}/api/v1/znodes/app || true");
+        Assert.DoesNotContain("\"acl\"", overview);
+        await ensemble.RunAsAsync("admin", "quoll get /app");
+        await ensemble.RunAsync($"sed -i s/superUser=CN=admin/superUser=CN=ops/ {server.ConfigFile}; "
+            + $"quoll reload {server.ConfigFile}");
+        Assert.Equal("ops", await ReadersAsync("ops"));
+
+        async Task<string> ReadersAsync(params string[] names) => string.Concat(await Task.WhenAll(names.Select(name =>
+            ensemble.RunAsync($"set +x; ! quoll get /app --server {server.Address} --timeout 10s "
+                + $"--client-configuration company-{name}/client.cfg > /dev/null 2>&1 || echo {name}"))));
+    }
+
+    [Fact]
     public async Task Servers_that_have_missed_the_new_CA_get_their_remedy()
     {
         await using var ensemble = new InitEnsemble();
@@ -83,7 +144,7 @@ public sealed class InitDoctorTests
 
         var report = await ensemble.RunAsAsync("admin", Doctor);
 
-        Assert.Contains($"{ensemble.Servers[2].Address} cannot be compared with its folder", report);
+        Assert.Matches($"cannot be compared with its folder.* holds for .*{ensemble.Servers[2].Address}", report);
         Assert.Contains("use its install.sh --update", report);
     }
 

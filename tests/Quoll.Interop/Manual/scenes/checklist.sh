@@ -112,7 +112,7 @@ doctor_names() {
   local findings
   findings=$(quoll doctor)
   echo "$findings"
-  [ "$(sed -En 's/.*(zk.):2281 differs from its folder.*/\1/p' <<< "$findings" | sort | xargs)" = "$*" ]
+  [ "$(sed -n '/differs from its folder/p' <<< "$findings" | grep -oP 'zk.(?=:2281)' | sort | xargs)" = "$*" ]
 }
 
 # The steps of tls.md. Meanwhile, another application writes under a lock, which it would lose with its session.

@@ -5,6 +5,16 @@ scene_configuration() {
   paste_twice
   change_a_setting
   resolve_edits_on_servers
+  move_the_log
+}
+
+move_the_log() {
+  local pastes=1
+  have_kept zk{1,2,3}:2281
+  run 'dataLogDir'
+  have_kept zk{1,2,3}:2281
+  doctor_names
+  ssh zk2 ls /srv/quoll-log/version-2 | shows log.
 }
 
 configure_by_hand() {

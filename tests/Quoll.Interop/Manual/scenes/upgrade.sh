@@ -15,6 +15,7 @@ scene_upgrade() {
   run 'quoll doctor'
   roll zk{1,2,3}:2281
   run 'quoll status'
+  run 'quoll init prod'
   run old/ | shows 'Setting up quoll (0.0.1)'
   roll zk{1,2,3}:2281
   run 'quoll status'
