@@ -49,7 +49,19 @@ internal static class AccessCommands
     {
         // The caller cannot know the version of a znode that is created meanwhile.
         var late = new LateChildren(invocation, client, path => SetAsync(path, -1));
+        var writes = new OrderedWrites();
         await foreach (var visited in Subtree.WalkAsync(client, root, SubtreeParts.None, invocation.Stop))
+        {
+            // A refusal at the root changes nothing.
+            if (visited.Depth == 0)
+                await ChangeAsync(visited);
+            else
+                await writes.AddAsync(ChangeAsync(visited));
+        }
+
+        await writes.FinishAsync();
+
+        async Task ChangeAsync(Visited visited)
         {
             if (await SetAsync(visited.Path, version) is { } stat)
                 await late.ChangeAsync(visited.Path, visited.Stat.Pzxid, stat);

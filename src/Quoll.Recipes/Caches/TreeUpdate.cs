@@ -18,7 +18,7 @@ internal sealed class TreeUpdate(string root, TreeReader reader, TreeInbox inbox
     private async ValueTask ReadAllAsync(TreeEdit edit, CancellationToken cancellation)
     {
         reader.Forget();
-        edit.Put(root, await reader.LoadAsync(root, cancellation).ConfigureAwait(false));
+        edit.Put(root, (await reader.LoadAsync([root], cancellation).ConfigureAwait(false)).SingleOrDefault());
         if (_isInDoubt)
             _doubts = edit.Changes.Exists(change => change.Path != root) ? Doubts : _doubts - 1;
         _isInDoubt = false;
@@ -63,14 +63,11 @@ internal sealed class TreeUpdate(string root, TreeReader reader, TreeInbox inbox
             listed.Add(child.Path);
         }
 
-        foreach (var name in names.Where(name => !before.ContainsKey(name)))
-        {
-            var child = ZnodePaths.Join(path, name);
-            if (!reader.Keeps(child))
-                continue;
-            edit.Put(child, await reader.LoadAsync(child, cancellation).ConfigureAwait(false));
-            listed.Add(child);
-        }
+        var added = names.Where(name => !before.ContainsKey(name)).Select(name => ZnodePaths.Join(path, name))
+            .Where(reader.Keeps).ToList();
+        foreach (var child in await reader.LoadAsync(added, cancellation).ConfigureAwait(false))
+            edit.Put(child.Path, child);
+        listed.UnionWith(added);
     }
 
     // Some servers name the watched path in events about znodes below it. So if the root was reported but has not changed, read everything.

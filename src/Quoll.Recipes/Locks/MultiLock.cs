@@ -95,8 +95,10 @@ public sealed class MultiLockHandle : IAsyncDisposable
         // Does not wait for callbacks, since a callback may be the caller.
         foreach (var registration in _registrations)
             registration.Unregister();
-        for (var i = _handles.Count - 1; i >= 0; i--)
-            await _handles[i].DisposeAsync().ConfigureAwait(false);
+
+        // The server deletes the znodes in the order of the calls.
+        await Task.WhenAll(Enumerable.Reverse(_handles).Select(handle => handle.DisposeAsync().AsTask()))
+            .ConfigureAwait(false);
     }
 
     internal void Add(LockHandle handle)

@@ -70,15 +70,27 @@ internal sealed class Claim(
     {
         ClaimOutcome? failure = ClaimOutcome.Refused;
         Znode? read = null;
+        Task<Znode?>? reading = null;
+        if (reader.Ask(view => view.Pace.ReadsBehindClaim))
+        {
+            _request.Behind = () =>
+            {
+                Discard(reading);
+                _ = ReadAsync();
+            };
+        }
+
         try
         {
             failure = await _request.SendAsync().ConfigureAwait(false);
             _claimedBy = session.KnownZxid;
             if (failure is null)
-                read = await Client.RetryInSession().TryGetAsync(Path).ConfigureAwait(false);
+                read = await (reading ?? ReadAsync()).ConfigureAwait(false);
         }
         finally
         {
+            if (failure is not null)
+                Discard(reading);
             if (failure is { } outcome)
                 End(outcome);
             else if (read is null)
@@ -92,6 +104,11 @@ internal sealed class Claim(
             OnMaybeDeleted();
         Holding.Lost.UnsafeRegister(static claim => ((Claim)claim!).End(ClaimOutcome.Lost), this);
         return true;
+
+        Task<Znode?> ReadAsync() => reading = Client.RetryInSession().TryGetAsync(Path).AsTask();
+
+        // A task with two waiters would continue one of them on the thread pool, so only an unused read gets this one.
+        static void Discard(Task? unused) => _ = RequestErrors.DropAllAsync(() => new(unused ?? Task.CompletedTask));
     }
 
     /// <summary>Checks the item and the claim after an event, which may also be about an earlier claim.</summary>

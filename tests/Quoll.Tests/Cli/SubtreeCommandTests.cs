@@ -48,6 +48,41 @@ public sealed class SubtreeCommandTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("setAcl -R /values world:anyone:cdrwa,ip:10.0.0.1:r")]
+    [InlineData("import /values --overwrite --acls replace -f FILE")]
+    public async Task The_ACLs_of_a_subtree_are_set_together(string line)
+    {
+        var file = Path.GetTempFileName();
+        foreach (var number in Enumerable.Range(0, 200))
+            await _client.PutAsync($"/values/{number}", "old", cancellationToken: Token);
+        await File.WriteAllLinesAsync(file, Enumerable.Range(0, 200).Select(number => $"/{number}").Prepend("")
+            .Select(path => $$"""{"path":"{{path}}","data":"new","acl":"ip:127.0.0.1:cdrwa"}"""), Token);
+        using var gathered = new CountdownEvent(100);
+        var (replies, hasGathered) = (0, false);
+        await using var relay = new RelaySet { OpenStream = socket => new FrameStream(socket, Send, Reply) };
+
+        await RunAsync(line.Replace("FILE", file, StringComparison.Ordinal), relay.To(_zk.LoopbackConnectionString));
+
+        File.Delete(file);
+        Assert.True(hasGathered);
+
+        bool Send(OpCode request)
+        {
+            if (request == OpCode.SetAcl && !gathered.IsSet)
+                gathered.Signal();
+            return false;
+        }
+
+        // The root goes first, and alone.
+        byte[] Reply(OpCode? request, byte[] frame)
+        {
+            if (request == OpCode.SetAcl && ++replies == 2)
+                hasGathered = gathered.Wait(TimeSpan.FromMinutes(1), Token);
+            return frame;
+        }
+    }
+
+    [Theory]
     [InlineData("export /values")]
     [InlineData("cp -r /values /copy")]
     public async Task Large_values_are_read_only_four_megabytes_ahead(string line)
