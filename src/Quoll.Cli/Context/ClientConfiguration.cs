@@ -1,4 +1,5 @@
 using System.Net.Security;
+using Quoll.Cli.Platform;
 using Quoll.Client;
 using Quoll.Server.Config;
 using Quoll.Server.Tls;
@@ -21,8 +22,10 @@ internal sealed record ClientConfiguration(Func<SslClientAuthenticationOptions>?
     /// <param name="path">The file; null or empty if there is none.</param>
     /// <param name="flags">The flags that <c>zkCli.sh</c> would pass to Java. The file overrides their properties.</param>
     /// <param name="warn">Receives a warning for each unknown TLS key.</param>
+    /// <param name="callsOnlyServers">This process will use TLS for nothing else.</param>
     /// <exception cref="UsageException">The file can't be read, or has an invalid value.</exception>
-    public static ClientConfiguration Read(string? path, string? flags = null, Action<string>? warn = null)
+    public static ClientConfiguration Read(
+        string? path, string? flags = null, Action<string>? warn = null, bool callsOnlyServers = false)
     {
         var settings = new Dictionary<string, Setting>(StringComparer.Ordinal);
         var properties = JavaProperties.In(flags ?? "").Where(flag => flag.IsOfZooKeeper);
@@ -36,7 +39,7 @@ internal sealed record ClientConfiguration(Func<SslClientAuthenticationOptions>?
         }
 
         var kerberosFile = settings.TryGetValue(SaslKeys.KerberosFile, out var named) ? SaslKeys.PathOf(named.Value) : null;
-        return new ClientConfiguration(ReadTls(settings), new ClientLogin(settings).Read(), kerberosFile);
+        return new ClientConfiguration(ReadTls(settings, callsOnlyServers), new ClientLogin(settings).Read(), kerberosFile);
     }
 
     /// <summary>Reads a truth value; null if the key is not set.</summary>
@@ -76,7 +79,7 @@ internal sealed record ClientConfiguration(Func<SslClientAuthenticationOptions>?
         return file.Entries.Select(entry => new Setting(ConfigKeys.Canonical(entry.Key), entry.Value, path, entry.Line));
     }
 
-    private static Func<SslClientAuthenticationOptions>? ReadTls(Dictionary<string, Setting> settings)
+    private static Func<SslClientAuthenticationOptions>? ReadTls(Dictionary<string, Setting> settings, bool callsOnlyServers)
     {
         // Java's client would connect without TLS, and send passwords in clear. Flags may be those of a server.
         var isOn = FlagIn(settings, "client.secure");
@@ -102,6 +105,8 @@ internal sealed record ClientConfiguration(Func<SslClientAuthenticationOptions>?
             var tls = options.Tls.Clients;
             if (tls.ChecksRevocation)
                 SocketSettings.AllowBlocking();
+            else if (callsOnlyServers && tls.Stores.TrustPath is not null)
+                SystemCas.Hide();
             var stores = new TlsStores(tls.Stores, TimeProvider.System);
             var security = new ConnectionSecurity(tls, stores);
             return () =>

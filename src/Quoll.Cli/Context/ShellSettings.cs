@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using System.Text;
 using Quoll.Cli.Platform;
 using Quoll.Client;
@@ -149,6 +150,9 @@ internal sealed class ShellSettings
             value is null ? "" : $" {option.Name} {ShellQuote.Quote(value)}";
     }
 
+    /// <summary>The commands that use no HTTPS after they have read the client's configuration.</summary>
+    public IReadOnlyList<Command> WithoutHttps { get; set; } = [];
+
     /// <summary>Returns the options of the client.</summary>
     /// <exception cref="UsageException">An option is invalid.</exception>
     public ZooKeeperClientOptions Client(ParseResult parsed)
@@ -163,7 +167,9 @@ internal sealed class ShellSettings
         if (logins > 1)
             throw new UsageException("--auth sasl: a client can log in as one user only.");
         var flags = Environment.GetEnvironmentVariable("QUOLL_CLIENT_FLAGS");
-        var configuration = ClientConfiguration.Read(ConfigurationFile(parsed), flags, WarnOnce);
+        var callsOnlyServers = Start is null
+            && parsed.RootCommandResult.Children.OfType<CommandResult>().Any(top => WithoutHttps.Contains(top.Command));
+        var configuration = ClientConfiguration.Read(ConfigurationFile(parsed), flags, WarnOnce, callsOnlyServers);
         var server = Server ?? (Environment.GetEnvironmentVariable("QUOLL_SERVER") is null ? DefaultServer : null);
         KerberosConfiguration.Use(configuration.KerberosFile);
         var options = new ZooKeeperClientOptions

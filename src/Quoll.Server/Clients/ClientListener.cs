@@ -146,7 +146,7 @@ internal sealed class ClientListener(
         using var memory = new MemoryReservation(loop.Memory, MemoryPart.Connections);
 
         // The operator's size decides only how many clients get in. The heap still gives way to the whole estimate.
-        var (size, cost) = (Config.Limits.TlsConnectionSize, TlsCost.OfServer(security!.Stores.Current));
+        var (size, cost) = (Config.Limits.TlsConnectionSize, TlsCost.OfServer(security!));
         if (!memory.TryAdd(size > 0 ? Math.Max(size - MemoryAccount.OfConnection, 0) : cost, native: cost))
         {
             closed.Add(CloseReason.NoMemoryForSocket, address);

@@ -5,8 +5,8 @@ using Quoll.Server.Tls;
 namespace Quoll.Server.Epoll;
 
 /// <summary>
-/// Counts the buffers that a TLS connection needs for large records. OpenSSL keeps them until the connection ends, and
-/// they double its memory. Most clients never need them, so they count only from their first use.
+/// Counts the buffers that a TLS connection needs for large records. Unless <see cref="TlsCost.HasHook"/>, OpenSSL
+/// keeps them until the connection ends. Most clients never need them, so they count only from their first use.
 /// </summary>
 internal sealed class RecordBuffers(MemoryAccount account, RequestMemory requests) : IDisposable
 {
@@ -62,6 +62,8 @@ internal sealed class RecordBuffers(MemoryAccount account, RequestMemory request
 
     public int RecordLengthFor(int bytes)
     {
+        if (TlsCost.HasHook)
+            return TlsStream.MaxRecord;
         if (_sending.Bytes == 0 && bytes > SmallRecord && HasRoomToSpare)
             _sending.Add(OfOpenSsl, native: OfOpenSsl);
         return _sending.Bytes > 0 ? TlsStream.MaxRecord : SmallRecord;
@@ -76,7 +78,7 @@ internal sealed class RecordBuffers(MemoryAccount account, RequestMemory request
         if (_ofRequest == 0 && IsExhausted)
             return false;
         var growth = (OfOpenSsl * Math.Min(bytes, TlsStream.MaxRecord) / TlsStream.MaxRecord) - _receiving.Bytes;
-        if (growth > 0)
+        if (growth > 0 && !TlsCost.HasHook)
             _receiving.Add(growth, native: growth);
         CountForRequest(OfWaitingRequest);
         return true;

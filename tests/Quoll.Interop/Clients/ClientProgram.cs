@@ -37,7 +37,7 @@ internal sealed class ClientProgram : IDisposable
     public static ClientProgram Start(string program, params string[] arguments) =>
         Start(new ProcessStartInfo(program, arguments));
 
-    public static ClientProgram Start(ProcessStartInfo command) => new(MachineSettings.WithoutCas(command));
+    public static ClientProgram Start(ProcessStartInfo command) => new(command);
 
     /// <summary>Starts a build, which prints nothing while it downloads or compiles. That takes minutes on a slow machine.</summary>
     public static ClientProgram StartBuild(ProcessStartInfo command) => new(command) { WaitTimeout = TimeSpan.FromMinutes(15) };

@@ -24,14 +24,6 @@ internal static class MachineSettings
             _ = SetCreationMask(UnixFileMode.GroupWrite | UnixFileMode.OtherWrite);
     }
 
-    /// <summary>Hides the machine's CAs from a command that downloads nothing.</summary>
-    /// <remarks>.NET reads them all even for a handshake that trusts other CAs. That costs a process 0.1 s.</remarks>
-    public static ProcessStartInfo WithoutCas(ProcessStartInfo command)
-    {
-        command.Environment["SSL_CERT_FILE"] = command.Environment["SSL_CERT_DIR"] = "/nonexistent";
-        return command;
-    }
-
     [DllImport("libc", EntryPoint = "umask")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static extern UnixFileMode SetCreationMask(UnixFileMode mask);

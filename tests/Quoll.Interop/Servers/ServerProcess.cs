@@ -157,7 +157,7 @@ internal sealed class ServerProcess : IAsyncDisposable
         }
 
         _furtherPorts = FurtherPorts.In(File.ReadLines(ConfigFile));
-        var command = MachineSettings.WithoutCas(Place.Enter(ServerCommand.For(Kind, _home.File("zoo.cfg"))));
+        var command = Place.Enter(ServerCommand.For(Kind, _home.File("zoo.cfg")));
         command.WorkingDirectory = _home.Path;
         foreach (var (name, value) in _environment)
             command.Environment[name] = value;
