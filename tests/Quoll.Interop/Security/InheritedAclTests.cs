@@ -345,6 +345,34 @@ public sealed class InheritedAclTests
         static object Entry(string scheme, string id) => new { scheme, id, permissions = "r" };
     }
 
+    [Theory]
+    [InlineData("--subtree /", "/app/x", "inheritAcls=/")]
+    [InlineData("--subtree /app --into /", "/x", "")]
+    [InlineData("--subtree /app --into /closed/app --overwrite", "/closed/app/x", "")]
+    [InlineData("--subtree /app --into /app --server ADDRESS/closed", "/closed/app/x", "")]
+    public async Task A_restore_of_open_znodes_is_not_public_through_the_root_a_repeat_or_a_chroot(
+        string options, string path, string key)
+    {
+        await using var server = await StartAsync();
+        await using var ann = await LogInAsync(server);
+        await using var anybody = await ZooKeeperClient.ConnectAsync(server.Address);
+        await ann.CommitAsync(new Transaction().Create("/app").Create("/app/x", "secret"u8.ToArray())
+            .Create("/closed", default, Closed));
+        await ann.SetAclAsync("/", [Owner, .. AclEntry.ReadOnly]);
+        var moment = (await ann.SetAsync("/closed", "")).Mzxid;
+        await ann.CommitAsync(new Transaction().Delete("/app/x").Delete("/app"));
+        if (key != "")
+            await ReloadAsync(server, key);
+
+        for (var run = 0; run < 2; run++)
+        {
+            await new InProcessShell(server.Address).DoAsync($"restore {server.ConfigFile} --at 0x{moment:x} "
+                + $"{options.Replace("ADDRESS", server.Address, Ordinal)} --auth digest:ann:pw");
+            Assert.Equal("secret", (await ann.GetAsync(path)).Text);
+            await Assert.ThrowsAsync<NoAuthException>(async () => await anybody.GetAsync(path));
+        }
+    }
+
     private static async Task<ZooKeeperClient> LogInAsync(ServerProcess server)
     {
         var client = await ZooKeeperClient.ConnectAsync(server.Address);
