@@ -38,8 +38,8 @@ public sealed class LeaderElection
 
     /// <param name="client">The client whose session the candidate uses.</param>
     /// <param name="path">The election's znode; the same for all.
-    /// If the recipe creates this znode, the server deletes it after its last use, unless a holder has stored data
-    /// there. Missing ancestors are created as persistent znodes, unless
+    /// If the recipe creates this znode, the server deletes it after its last use. To store data there safely,
+    /// create it first. Missing ancestors are created as persistent znodes, unless
     /// <see cref="ZooKeeperClientOptions.ContainersBelow"/> covers them.</param>
     /// <param name="options">The candidate's identity, and the style of its znode's name.</param>
     public LeaderElection(ZooKeeperClient client, string path, ElectionOptions? options = null)

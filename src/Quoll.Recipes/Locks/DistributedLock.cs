@@ -25,8 +25,8 @@ public sealed class DistributedLock
 
     /// <param name="client">The client whose session holds the lock.</param>
     /// <param name="path">The znode below which contenders queue; the same for all.
-    /// If the recipe creates this znode, the server deletes it after its last use, unless a holder has stored data
-    /// there. Missing ancestors are created as persistent znodes, unless
+    /// If the recipe creates this znode, the server deletes it after its last use. To store data there safely,
+    /// create it first. Missing ancestors are created as persistent znodes, unless
     /// <see cref="ZooKeeperClientOptions.ContainersBelow"/> covers them.</param>
     /// <param name="options">The contender's identity, and the style of its znode's name.</param>
     public DistributedLock(ZooKeeperClient client, string path, LockOptions? options = null)

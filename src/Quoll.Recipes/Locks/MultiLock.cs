@@ -14,7 +14,7 @@ public sealed class MultiLock
 
     /// <param name="client">The client whose session holds the locks.</param>
     /// <param name="paths">The locks' paths. Duplicates count once. If the recipe creates one of these
-    /// znodes, the server deletes it after its last use, unless a holder has stored data there.</param>
+    /// znodes, the server deletes it after its last use. To store data there safely, create it first.</param>
     /// <param name="options">The contender's identity, and the style of its znodes' names.</param>
     public MultiLock(ZooKeeperClient client, IEnumerable<string> paths, LockOptions? options = null)
     {
