@@ -76,9 +76,7 @@ internal sealed class SessionList(PeerLoop loop, RecipeFinder recipes, OtherServ
 
     // Anybody can claim any name by digest, and without a colon that name is the password.
     public static string? UserOf(Core.Clients.Client client) =>
-        Array.Find(client.Identities, identity => identity.Scheme is "sasl" or "x509")?.Name
-        ?? client.Identities.Where(identity => identity.Scheme == "digest")
-            .Select(identity => $"digest:{identity.Name.Split(':')[0]}").FirstOrDefault();
+        Array.Find(client.Identities, identity => identity.Scheme is "sasl" or "x509")?.Name;
 
     /// <summary>Milliseconds since the last answer to a client, which it also gets to its pings; 0 after a reset of the numbers.</summary>
     public static long SilentFor(Core.Clients.Client client, long now) =>

@@ -23,7 +23,9 @@ internal sealed class SuperuserNames(Func<PeerOptions> options)
             ? subject == "CN=admin"
             : new AccessControl(current).HasSuperPrefix(subject);
         return !isReserved ? null : $"its certificate, {subject}, is from {path[^1].Subject}, but only the CA of "
-            + "quoll init may issue that superuser. Name another subject in X509AuthenticationProvider.superUser";
+            + "quoll init may issue that superuser. " + (subject == current.SuperSubject
+                ? "Name another subject in X509AuthenticationProvider.superUser"
+                : "Use a name without the prefix of superCertificatePrefix");
     }
 
     private static bool IsOfInit(X509Certificate2 ca) => ca.Subject.StartsWith(CaPrefix, StringComparison.Ordinal);

@@ -38,7 +38,7 @@ public sealed class InitDoctorTests
                 ]
             ),
             (
-                $"quoll init copy --renew; rm -r {Third}/earlier",
+                $"quoll init copy --renew; rm {Third}/earlier/*; echo damaged > {Third}/earlier/server.pem.1",
                 [$"{third} a certificate that the folder has never had.", "quoll init --renew, install.sh --renew"]
             ),
             ("quoll init copy --set server.3=", ["runs, but is no member in", "another list of members (server.3)"]),

@@ -139,6 +139,20 @@ public sealed class InitChangeTests : InitScratch
     }
 
     [Fact]
+    public void A_clone_that_everyone_can_read_is_left_to_its_owner_and_its_group()
+    {
+        if (OperatingSystem.IsWindows())
+            return;
+        const UnixFileMode Group = UnixFileMode.GroupRead | UnixFileMode.GroupExecute;
+        var closed = File.GetUnixFileMode(At("."));
+        File.SetUnixFileMode(At("."), closed | Group | UnixFileMode.OtherRead | UnixFileMode.OtherExecute);
+
+        Run(0, "--set", "maxCnxns=500");
+
+        Assert.Equal(closed | Group, File.GetUnixFileMode(At(".")));
+    }
+
+    [Fact]
     public void A_copy_from_before_a_removal_issues_no_key_that_works()
     {
         var before = Files("*").ToDictionary(file => file, File.ReadAllBytes);
