@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Quoll.Client;
 using Quoll.Protocol;
 using Quoll.Server.Config;
 using Quoll.Tools.Subtrees;

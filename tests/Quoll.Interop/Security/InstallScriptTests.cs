@@ -123,9 +123,9 @@ public sealed class InstallScriptTests
 
         cp etc/$list merged
         iconv -f UTF-8 -t UTF-16 clean > $home/$list
-        for mode in --renew --update --replace; do refuses $mode 'or the file is UTF-16'; done
-        for typo in CN=typo '2030-01-31T12:00:00 CN=x' '2030-31-01T12:00:00Z CN=x'; do
-          { cat clean; echo "$typo"; } > $home/$list
+        for mode in --renew --update --replace; do refuses $mode 'or the file is not UTF-8'; done
+        for typo in CN=typo '2030-01-31T12:00:00 CN=x' '2030-31-01T12:00:00Z CN=x' '2030-01-31T12:00:00Z CN=\374'; do
+          { cat clean; printf "$typo\n"; } > $home/$list
           refuses --renew 'line 3 is neither'
         done
         cmp merged etc/$list

@@ -152,6 +152,18 @@ public sealed class InitChangeTests : InitScratch
         Assert.Equal(closed | Group, File.GetUnixFileMode(At(".")));
     }
 
+    [Theory]
+    [InlineData("init.cfg"), InlineData("servers/zk2/zoo.cfg"), InlineData("clients/app/client.pem")]
+    public void A_merge_conflict_is_refused_before_any_change(string file)
+    {
+        File.WriteAllText(At(file), $"<<<<<<< HEAD\n{Text(file)}=======\n{Text(file)}>>>>>>> main\n");
+        var before = Files("*").ToDictionary(each => each, File.ReadAllBytes);
+
+        Assert.Contains("merge conflict", Run(1, "--renew"), StringComparison.Ordinal);
+
+        Assert.Equal(before, Files("*").ToDictionary(each => each, File.ReadAllBytes));
+    }
+
     [Fact]
     public void A_copy_from_before_a_removal_issues_no_key_that_works()
     {
