@@ -34,8 +34,8 @@ internal sealed class QueueOrder(string[] names)
 
     public string[] Names => names;
 
-    /// <summary>The parent is a <see cref="SignedContainer"/>.</summary>
-    public bool IsSigned { get; init; }
+    /// <inheritdoc cref="SignedContainer.VersionOf"/>
+    public int? Signature { get; init; }
 
     public QueuePosition PositionOf(string ours, QueueKind recipe, int leases = 1)
     {

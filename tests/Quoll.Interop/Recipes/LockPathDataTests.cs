@@ -74,6 +74,33 @@ public sealed class LockPathDataTests
 
     [Theory]
     [EachServer]
+    public async Task A_contender_that_joins_after_a_note_was_cleared_keeps_its_data_and_deletes_no_path(ServerKind kind)
+    {
+        await using var server = await StartAsync(kind);
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        var first = await LockAsync(client, "/busy");
+        await WriteAndClearAsync(client, "/busy");
+        var second = LockAsync(client, "/busy").AsTask();
+        await UntilContendersAsync(client, "/busy");
+        await first.DisposeAsync();
+        await using (await second)
+            await client.SetAsync("/busy", "kept");
+
+        await client.CreateAsync("/own");
+        await WriteAndClearAsync(client, "/own");
+        await using (var own = await LockAsync(client, "/own"))
+        {
+            await own.Fenced.SetAsync("/own", "note"u8.ToArray());
+            await own.Fenced.SetAsync("/own", default);
+        }
+
+        await UntilContainersAreDeletedAsync(client);
+        Assert.Equal("kept", (await client.GetAsync("/busy")).Text);
+        Assert.Empty((await client.GetChildrenAsync("/own")).Names);
+    }
+
+    [Theory]
+    [EachServer]
     public async Task A_client_that_may_not_write_still_locks(ServerKind kind)
     {
         await using var server = await StartAsync(kind);
