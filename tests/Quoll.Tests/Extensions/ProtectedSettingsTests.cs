@@ -137,6 +137,17 @@ public sealed class ProtectedSettingsTests : IAsyncLifetime
     }
 
     [Fact]
+    public void A_setting_that_has_become_unreadable_keeps_the_value_of_the_copy_over_a_restart()
+    {
+        File.WriteAllText(_copy, """{"Database":"last read","Mail":"off","Deleted":"x"}""");
+
+        Add(options => options.LastGoodCopy = _copy);
+
+        Assert.Equal(("last read", "on", null), (_settings["Database"], _settings["Mail"], _settings["Deleted"]));
+        Assert.Contains("last read", File.ReadAllText(_copy), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_check_can_require_a_protected_setting() =>
         Assert.Throws<InvalidOperationException>(
             () => Add(options => options.Check = settings => settings.GetRequiredSection("Database")));
