@@ -67,6 +67,22 @@ tests:
         eval_time: 25m
         exp_samples:
           - { labels: '{alertname="PartitionsHaveNoOwner"}', value: 1 }
+  - name: An instance moves its share once, and later keeps crashing
+    interval: 1m
+    input_series:
+      - series: zookeeper_group_partitions{zookeeper_path="/g",instance="sound"}
+        values: 8x50
+      - series: zookeeper_partitions{zookeeper_path="/g",zookeeper_state="owned",instance="sound"}
+        values: 4x50
+      - series: zookeeper_partitions{zookeeper_path="/g",zookeeper_state="owned",instance="crashing"}
+        values: 0 4x8 0 4x9 stale 0 4 stale 0 4 stale 0 4 stale 0 4 stale 0 4 stale 0 4 stale 0 4
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 7m, exp_samples: [] }
+      - { expr: count(ALERTS), eval_time: 19m, exp_samples: [] }
+      - expr: count_over_time(ALERTS{alertstate="firing"}[8m])
+        eval_time: 40m
+        exp_samples:
+          - { labels: '{alertname="SomePartitionsHaveNoOwner",alertstate="firing",zookeeper_path="/g"}', value: 8 }
   - name: A job fails, its process restarts, and it fails again just before the process ends
     interval: 1m
     input_series:

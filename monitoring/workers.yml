@@ -44,6 +44,15 @@ groups:
         for: 5m
         annotations:
           summary: "No instance owns a partition of {{ $labels.zookeeper_path }}."
+      - alert: SomePartitionsHaveNoOwner
+        # An instance that keeps crashing owns its share now and then, so this looks at the last ten minutes.
+        expr: >-
+          avg_over_time((
+            sum by (zookeeper_path) (zookeeper_partitions{zookeeper_state="owned"})
+            < bool min by (zookeeper_path) (zookeeper_group_partitions))[10m:30s]) > 0.3
+        for: 5m
+        annotations:
+          summary: "Some partitions of {{ $labels.zookeeper_path }} are often or always without an owner."
       - alert: PartitionsInTrouble
         expr: sum by (zookeeper_path, zookeeper_state) (zookeeper_partitions{zookeeper_state=~"failing|stuck"}) > 0
         for: 5m

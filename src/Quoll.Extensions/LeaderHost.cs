@@ -11,13 +11,16 @@ namespace Quoll.Extensions;
 internal sealed class LeaderHost<T>(
     ZooKeeperClient client, LeaderElection election, IServiceScopeFactory scopes, IConfiguration? configuration,
     IHostApplicationLifetime? application, TimeProvider time, ILogger<LeaderHost<T>> logger)
-    : BackgroundService
+    : PromptService
     where T : class, ILeaderService
 {
     /// <summary>The pause after each term and each error, so that a service which fails at once does not restart without a pause.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) => HostServing.RunAsync(
+    /// <summary>Makes the leader known to its callers, until the result is disposed of or the token fires.</summary>
+    public Func<CancellationToken, IAsyncDisposable?>? Publish { get; init; }
+
+    protected override Task RunAsync(CancellationToken stoppingToken) => HostServing.RunAsync(
         application, time, announce: null, () => logger.LeaderAwaitsStart(typeof(T).Name, election.Path), StandAsync,
         stoppingToken);
 
@@ -73,6 +76,16 @@ internal sealed class LeaderHost<T>(
     {
         var scope = scopes.CreateAsyncScope();
         await using var _ = scope.ConfigureAwait(false);
-        await scope.ServiceProvider.GetRequiredService<T>().ExecuteAsync(leadership, lost).ConfigureAwait(false);
+        var service = scope.ServiceProvider.GetRequiredService<T>();
+        var published = Publish?.Invoke(leadership.Lost);
+        try
+        {
+            await service.ExecuteAsync(leadership, lost).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (published is not null)
+                await published.DisposeAsync().ConfigureAwait(false);
+        }
     }
 }

@@ -83,7 +83,8 @@ internal static class QueueReport
         var status => new(status, "waiting"),
     };
 
-    private static string StateOf(QueueItemStatus item) => item.InWorkSince is null ? "failing" : "in work";
+    private static string StateOf(QueueItemStatus item) =>
+        item.InWorkSince is not null ? "in work" : item.IsDelayed ? "delayed" : "failing";
 
     private static IEnumerable<Row> Tried(QueueStatus status, IReadOnlyList<QueueItemStatus> dead) =>
         status.Items.Select(item => new Row(item, StateOf(item))).Concat(dead.Select(item => new Row(item, "dead")));

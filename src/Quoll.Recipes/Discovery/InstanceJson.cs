@@ -45,8 +45,16 @@ internal sealed record InstanceJson(
             RegisteredAt = DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(RegistrationTime, 0, MaxTime)),
             Type = (ServiceType)Math.Max(0, Array.IndexOf(Types, ServiceType)),
             UriSpec = UriSpec?.ToString(),
-            IsEnabled = Enabled != false,
+            IsEnabled = Enabled != false && !IsOutOfService(),
         };
+
+    // Spring Cloud drains an instance by a status in its payload.
+    private bool IsOutOfService() =>
+        Field(Field(Payload, "metadata"), "instance_status") is { ValueKind: JsonValueKind.String } status
+        && status.GetString()!.Trim().ToUpperInvariant() is not ("UP" or "");
+
+    private static JsonElement? Field(JsonElement? json, string name) =>
+        json is { ValueKind: JsonValueKind.Object } fields && fields.TryGetProperty(name, out var value) ? value : null;
 
     private static readonly long MaxTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 }

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using Quoll.Client;
+using Quoll.Recipes.Elections;
 using Quoll.Recipes.LockLine;
 using Quoll.Recipes.Requests;
 
@@ -74,9 +75,10 @@ public sealed class LeaderElection
     public async Task RunAsync(Func<LockHandle, CancellationToken, Task> lead, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(lead);
+        using var gauge = new LeaderGauge(Path);
         while (true)
         {
-            var leadership = await StandAsync(cancellationToken).ConfigureAwait(false);
+            var leadership = gauge.Term = await StandAsync(cancellationToken).ConfigureAwait(false);
             await using var _ = leadership.ConfigureAwait(false);
 
             // When the lease expires, the session cancels all its holds before it returns another reply. A linked token

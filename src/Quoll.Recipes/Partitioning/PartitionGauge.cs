@@ -11,11 +11,25 @@ internal sealed class PartitionGauge : IDisposable
     /// <summary>The gauges of this process, each with its group's path.</summary>
     private static readonly ConditionalWeakTable<PartitionGauge, string> All = [];
 
-    static PartitionGauge() => WorkerMetrics.Meter.CreateObservableUpDownCounter(
-        "zookeeper.partitions", Measure, "{partition}",
-        "The partitions of this process that are owned, failing or stuck.");
+    static PartitionGauge()
+    {
+        WorkerMetrics.Meter.CreateObservableUpDownCounter(
+            "zookeeper.partitions", Measure, "{partition}",
+            "The partitions of this process that are owned, failing or stuck.");
+        WorkerMetrics.Meter.CreateObservableGauge(
+            "zookeeper.group.partitions",
+            () => All.DistinctBy(each => each.Value)
+                .Select(each => new Measurement<int>(each.Key.Partitions, WorkerMetrics.At(each.Value))),
+            "{partition}", "The number of partitions with which this process joins a group.");
+    }
 
-    public PartitionGauge(string path) => All.Add(this, path);
+    public PartitionGauge(string path, int partitions)
+    {
+        Partitions = partitions;
+        All.Add(this, path);
+    }
+
+    public int Partitions { get; }
 
     /// <summary>The work on each partition.</summary>
     public ConcurrentDictionary<int, PartitionWork> Owned { get; } = new();

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+using Quoll.Client;
 using Quoll.Recipes.Requests;
 
 namespace Quoll.Recipes.Partitioning;
@@ -13,22 +15,37 @@ internal sealed class PartitionMonitor : IDisposable
     private readonly PartitionMember _member;
     private readonly string _path;
     private readonly FailureLog _log;
+    private readonly ILogger _notes;
+    private readonly Lock _gate = new();
+    private readonly SortedSet<int> _gained = [];
+    private readonly SortedSet<int> _lost = [];
     private int[] _late = [];
 
     public PartitionMonitor(
         PartitionMember member, ConcurrentDictionary<int, PartitionWork> owned, string path, FailureLog log,
-        TimeProvider clock)
+        ZooKeeperClient client)
     {
-        (_member, _owned, _path, _log) = (member, owned, path, log);
-        _ = Background.Begin(() => WatchAsync(clock, _ended.Token));
+        (_member, _owned, _path, _log, _notes) = (member, owned, path, log, client.Logger);
+        _ = Background.Begin(() => WatchAsync(client.Options.TimeProvider, _ended.Token));
     }
 
-    public void Add(PartitionWork work) => _owned[work.Partition] = work;
+    public void Add(PartitionWork work)
+    {
+        _owned[work.Partition] = work;
+        lock (_gate)
+            _gained.Add(work.Partition);
+    }
 
-    public void Remove(PartitionWork work) => _owned.TryRemove(work.Partition, out _);
+    public void Remove(PartitionWork work)
+    {
+        _owned.TryRemove(work.Partition, out _);
+        lock (_gate)
+            _lost.Add(work.Partition);
+    }
 
     public void Dispose()
     {
+        LogChanges();
         _ended.Cancel();
         _ended.Dispose();
     }
@@ -42,8 +59,27 @@ internal sealed class PartitionMonitor : IDisposable
         }
     }
 
+    // Thousands of partitions move at once, so they share a line.
+    private void LogChanges()
+    {
+        lock (_gate)
+        {
+            if (_gained.Count + _lost.Count > 0 && _notes.IsEnabled(LogLevel.Information))
+            {
+                var (gained, lost) = (Name(_gained), Name(_lost));
+                _notes.PartitionsChanged(_path, _owned.Count, gained, lost);
+            }
+
+            _gained.Clear();
+            _lost.Clear();
+        }
+
+        static string Name(SortedSet<int> some) => some.Count == 0 ? "none" : PartitionRanges.Abridge([.. some]);
+    }
+
     private void Look()
     {
+        LogChanges();
         var troubled = _owned.Values.Select(work => (Number: work.Partition, work.Error, work.IsStuck, work.IsLate))
             .Where(one => one.Error is not null || one.IsStuck).OrderBy(one => one.Number).ToList();
         int[] late = [.. troubled.Where(one => one.IsLate).Select(one => one.Number)];

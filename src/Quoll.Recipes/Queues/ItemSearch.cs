@@ -37,20 +37,28 @@ internal static class ItemSearch
     // The list of a long queue may not fit into the heap. But the item is new, so it has one of the latest numbers.
     private static async Task<string?> GoBackAsync(IZnodeReads reads, string prefix, long zxid, Stat parent)
     {
-        var next = int.MaxValue - QueueCensus.NumbersLeft(parent);
+        var next = QueueCensus.NextNumber(parent);
         var latest = Enumerable.Range(1, ListLimit.Short).Select(back => ItemName.Of(prefix, next - back));
-        foreach (var paths in latest.Chunk(AtOnce))
+        return await ScanAsync(reads, latest, zxid).ConfigureAwait(false) is (true, var name)
+            ? name
+            : throw new ConnectionLossException(
+                RequestOutcome.Unknown, prefix, $"It is not among the latest {ListLimit.Short} items.");
+    }
+
+    private static async Task<(bool IsSettled, string? Name)> ScanAsync(
+        IZnodeReads reads, IEnumerable<string> latestFirst, long zxid)
+    {
+        foreach (var paths in latestFirst.Chunk(AtOnce))
         {
             var stats = await Task.WhenAll(paths.Select(reads.StatAsync)).ConfigureAwait(false);
             if (Array.FindIndex(stats, stat => stat?.Czxid <= zxid) is >= 0 and var at)
-                return stats[at]?.Czxid == zxid ? ZnodePaths.NameOf(paths[at]) : null;
+                return (true, stats[at]?.Czxid == zxid ? ZnodePaths.NameOf(paths[at]) : null);
         }
 
-        throw new ConnectionLossException(
-            RequestOutcome.Unknown, prefix, $"It is not among the latest {ListLimit.Short} items.");
+        return default;
     }
 
-    // Items with higher numbers were created at later zxids.
+    // Items with higher numbers were created at later zxids, unless an earlier item has been revived since.
     private static async Task<string?> BisectAsync(IZnodeReads reads, string prefix, long zxid)
     {
         var (parent, start) = (ZnodePath.ParentOf(prefix), ZnodePaths.NameOf(prefix));
@@ -58,6 +66,7 @@ internal static class ItemSearch
             .Where(name => name.StartsWith(start, StringComparison.Ordinal))
             .Select(name => ItemName.TryParse(name, out var item) ? item : default)
             .Where(item => item.Name is not null).OrderBy(item => (uint)item.Number).Select(item => item.Name).ToList();
+        var paths = left.ConvertAll(name => $"{parent}/{name}");
         while (left.Count > 0)
         {
             var middle = left.Count / 2;
@@ -70,6 +79,6 @@ internal static class ItemSearch
             left.RemoveRange(from, to - from);
         }
 
-        return null;
+        return (await ScanAsync(reads, Enumerable.Reverse(paths), zxid).ConfigureAwait(false)).Name;
     }
 }

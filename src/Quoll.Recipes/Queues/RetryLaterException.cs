@@ -2,7 +2,8 @@ namespace Quoll.Recipes;
 
 /// <summary>Thrown by the work on an item to ask for a longer pause before the next attempt.</summary>
 /// <remarks>
-/// The attempt counts as a failure, and the usual pause applies if it is longer. Only a queue worker and the
+/// The item counts as delayed, but its attempt counts towards <see cref="WorkQueueOptions.MaxAttempts"/>. The usual
+/// pause applies if it is longer. Only a queue worker and the
 /// <c>RunAsync</c> of a <see cref="WorkQueue"/> know this exception, and only if no other exception wraps it. After the
 /// work's token has fired, it is an ordinary exception.
 /// </remarks>

@@ -44,7 +44,7 @@ internal static class WorkerMetrics
     private static IEnumerable<Measurement<T>> Observe<T>(Func<QueueReader, T?> read)
         where T : struct
     {
-        foreach (var (reader, path) in Readers.DistinctBy(one => one.Value))
+        foreach (var (reader, path) in Readers.Where(one => one.Key.HasSession).DistinctBy(one => one.Value))
         {
             if (read(reader) is { } value)
                 yield return new Measurement<T>(value, At(path));

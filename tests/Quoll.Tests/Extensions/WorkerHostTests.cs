@@ -35,6 +35,45 @@ public sealed class WorkerHostTests : PartitionScene
     }
 
     [Fact]
+    public async Task A_worker_has_begun_when_its_host_has_started_so_that_a_test_can_move_the_clock()
+    {
+        _story.Work = _ => throw new IOException();
+        await new WorkQueue(Admin, Outbox).EnqueueAsync("mail"u8.ToArray());
+        for (var round = 1; round <= 20; round++)
+        {
+            using var host = await StartAsync(all => all.AddQueueWorker<Worker>(Outbox));
+            Pass(0);
+            Assert.Equal(round, _story.Items.Count);
+            await StopAsync(host);
+            Pass(301);
+        }
+    }
+
+    [Fact]
+    public async Task A_gauge_says_whether_this_process_leads()
+    {
+        const string Gauged = "/gauged";
+        using var gauge = new MetricCollector<int>(null, Telemetry.Name, "zookeeper.election.leader");
+        _story.Work = token => TakeAsync(Forever, token);
+        var other = await new LeaderElection(Admin, Gauged).CampaignAsync();
+        using var host = await StartAsync(all => all.AddLeaderService<Worker>(Gauged));
+        await UntilAsync(() => Read() is [0]);
+
+        await other.DisposeAsync();
+        await UntilAsync(() => Read() is [1]);
+        await StopAsync(host);
+
+        Assert.Empty(Read());
+
+        int[] Read()
+        {
+            gauge.RecordObservableInstruments();
+            return [.. gauge.GetMeasurementSnapshot(clear: true).Where(each => each.Tags["zookeeper.path"] is Gauged)
+                .Select(each => each.Value)];
+        }
+    }
+
+    [Fact]
     public async Task A_host_works_on_as_many_items_at_once_as_its_concurrency_allows()
     {
         _story.Work = token => TakeAsync(Forever, token);

@@ -53,6 +53,40 @@ public sealed class PartitionStatusTests : PartitionScene
         Assert.Equal([("unowned", "No member has partitions 2-29.")], (await StatusAsync()).Reasons);
     }
 
+    [Fact]
+    public async Task A_member_that_keeps_joining_is_a_steady_alert_but_a_single_restart_is_none()
+    {
+        Start("sound", 4);
+        for (var joins = 1; joins <= 20; joins++)
+        {
+            // As the znode of a crashed process, this one stays, and nobody acts for it.
+            await Admin.PutAsync($"{Path}/members/{joins}-crashing", "");
+            Pass(5);
+            Assert.Equal(joins >= 3, (await StatusAsync()).Alerts.Contains("restarting"));
+        }
+
+        Pass(60);
+        Assert.DoesNotContain("restarting", (await StatusAsync()).Alerts);
+    }
+
+    [Fact]
+    public void A_member_logs_each_change_in_one_line_and_reports_the_size_of_its_group()
+    {
+        using var size = new MetricCollector<int>(null, Telemetry.Name, "zookeeper.group.partitions");
+        _ = new PartitionGroup(Client, "/sized", 1000).RunAsync("a", (_, token) => TakeAsync(Forever, token), Stop);
+        Pass(5);
+        _ = new PartitionGroup(Admin, "/sized", 1000).RunAsync("b", (_, token) => TakeAsync(Forever, token), Stop);
+        Pass(5);
+        size.RecordObservableInstruments();
+        StopLoops();
+
+        Assert.Equal(
+            ["1000 partitions. Gained: 0-999. Lost: none", "500 partitions. Gained: none. Lost: 500-999",
+                "0 partitions. Gained: none. Lost: 0-499"],
+            LoggedWith("Gained").Select(line => line.Split("/sized has ")[1]));
+        Assert.Equal(1000, size.GetMeasurementSnapshot().Single(each => each.Tags["zookeeper.path"] is "/sized").Value);
+    }
+
     [Theory]
     [InlineData(1, 6)]
     [InlineData(Forever, 34)]

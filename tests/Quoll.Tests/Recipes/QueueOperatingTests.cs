@@ -2,6 +2,7 @@ using System.Text;
 using Quoll.Client;
 using Quoll.Recipes;
 using Quoll.Recipes.Queues;
+using Quoll.Recipes.Requests;
 
 namespace Quoll.Tests.Recipes;
 
@@ -114,7 +115,7 @@ public sealed class QueueOperatingTests : QueueScene
     }
 
     [Fact]
-    public async Task Dead_letters_become_new_items_of_their_priority()
+    public async Task Dead_letters_become_items_with_their_first_names()
     {
         var queue = new WorkQueue(Admin, Mail);
         for (var number = 0; number < 40; number++)
@@ -126,7 +127,7 @@ public sealed class QueueOperatingTests : QueueScene
         var name = (await NamesAsync("dead/entries"))[0];
         Assert.True((await Repairs.ShowAsync(name, Stop))!.IsDead);
 
-        Assert.Equal($"{Mail}/entries/entry-007-0000000040", await Repairs.RetryAsync(name, Stop));
+        Assert.Equal($"{Mail}/entries/entry-007-00{name[^8..]}", await Repairs.RetryAsync(name, Stop));
         Assert.Equal(39, await Repairs.RetryDeadAsync(Stop));
         Pass(0);
 
@@ -134,6 +135,73 @@ public sealed class QueueOperatingTests : QueueScene
         Assert.All(Attempts, attempt => Assert.Equal(1, attempt.Number));
         foreach (var parent in (string[])["entries", "attempts", "dead/entries", "dead/attempts"])
             Assert.Empty(await NamesAsync(parent));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_program_revives_letters_in_a_pause_and_withdraws_one_by_its_first_name(bool isDelayed)
+    {
+        var queue = new WorkQueue(Admin, Mail);
+        await queue.PauseAsync();
+        var options = new EnqueueOptions { NotBefore = isDelayed ? Clock.GetUtcNow().AddSeconds(1) : null };
+        var name = await queue.EnqueueAndGetNameAsync("withdrawn"u8.ToArray(), options);
+        await queue.EnqueueAsync("sent"u8.ToArray(), options);
+        _ = Run(Fail, new() { MaxAttempts = 1 });
+        Pass(5);
+        Assert.Empty(Tried);
+        await queue.ResumeAsync();
+        Pass(5);
+
+        await queue.PauseAsync();
+        Assert.Equal(2, await queue.RetryDeadAsync());
+        Assert.True(await queue.TryRemoveAsync(name!));
+        await queue.ResumeAsync();
+        Pass(5);
+
+        Assert.Equal(["withdrawn", "sent", "sent"], Tried);
+    }
+
+    [Theory]
+    [InlineData("numbers were reset")]
+    [InlineData("name is in use")]
+    [InlineData("record is from a release")]
+    public async Task A_letter_gets_a_new_name_if_its_first_one_is_unsafe_or_unknown(string why)
+    {
+        await PutAsync("letter");
+        _ = Run(Fail, new() { MaxAttempts = 1 });
+        Pass(1);
+        var queue = new WorkQueue(Admin, Mail);
+        await queue.PauseAsync();
+        var letter = Assert.Single(await NamesAsync("dead/entries"));
+        if (why == "numbers were reset")
+        {
+            await Admin.DeleteAsync($"{Mail}/entries");
+            Assert.True(await queue.TryRemoveAsync((await queue.EnqueueAndGetNameAsync(default))!));
+        }
+        else
+        {
+            await Admin.PutAsync(why == "name is in use" ? $"{Mail}/entries/{NameOf(0)}" : $"{Mail}/dead/attempts/{letter}",
+                """{"attempts":1}""");
+        }
+
+        var path = await Repairs.RetryAsync(letter, Stop);
+
+        Assert.NotEqual($"{Mail}/entries/{NameOf(0)}", path);
+        Assert.Equal("letter", (await Admin.GetAsync(path!)).Text);
+    }
+
+    [Fact]
+    public async Task The_search_after_a_lost_reply_finds_an_item_behind_revived_ones()
+    {
+        await PutAsync("revived", "revived", "revived", "lost reply");
+        await Admin.CommitAsync(new Transaction().Create("/receipt").Create($"{Mail}/entries/{NameOf(4)}"));
+        foreach (var path in Enumerable.Range(0, 3).Select(number => $"{Mail}/entries/{NameOf(number)}"))
+            await Admin.CommitAsync(new Transaction().Delete(path).Create(path));
+
+        var found = await ItemSearch.FindAsync(new ClientReads(Admin, Stop), $"{Mail}/entries/entry-100-", "/receipt");
+
+        Assert.Equal(NameOf(4), found);
     }
 
     [Fact]

@@ -236,6 +236,30 @@ public sealed class QueueSharingTests : QueueScene
             where T : struct => all.GetMeasurementSnapshot().Single(each => each.Tags["zookeeper.path"] is Measured);
     }
 
+    [Fact]
+    public async Task The_gauges_report_nothing_without_a_session()
+    {
+        const string CutOff = "/cut-off";
+        using var items = new MetricCollector<int>(null, Telemetry.Name, "zookeeper.queue.items");
+        _ = new WorkQueue(Client, CutOff).RunAsync(Fail, Stop);
+        await new WorkQueue(Admin, CutOff).EnqueueAsync(default);
+        Pass(1);
+        Assert.Equal(1, Reports());
+
+        Zk.Faults.Freeze(Zk.Servers[0]);
+        Pass(15);
+        Assert.Equal(0, Reports());
+        Zk.Faults.Heal();
+        Pass(15);
+        Assert.Equal(1, Reports());
+
+        int Reports()
+        {
+            items.RecordObservableInstruments();
+            return items.GetMeasurementSnapshot(clear: true).Count(each => each.Tags["zookeeper.path"] is CutOff);
+        }
+    }
+
     private void Trickle(int items)
     {
         for (var item = 0; item < items; item++)

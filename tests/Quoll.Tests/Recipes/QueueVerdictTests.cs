@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using Microsoft.Extensions.Diagnostics.Metrics.Testing;
 using Microsoft.Extensions.Logging;
 using Quoll.Client;
 using Quoll.Recipes;
@@ -32,8 +34,72 @@ public sealed class QueueVerdictTests : QueueScene
 
         Assert.Equal(["bounce", "greylisted"], Tried);
         var entry = Assert.Single(Logged);
-        Assert.Equal((LogLevel.Warning, null), (entry.Level, entry.Exception));
+        Assert.Equal((LogLevel.Information, null), (entry.Level, entry.Exception));
         Assert.Contains($"a pause of {Quarter + 1} s", entry.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(120, 0, 0)]
+    [InlineData(120, 7, 0)]
+    [InlineData(1000, 0, 0)]
+    [InlineData(700, 300, 100)]
+    public async Task Items_that_have_asked_for_a_delay_are_delayed_and_hide_no_failures(
+        int delayed, int failing, int margin)
+    {
+        await PutAsync([.. Enumerable.Repeat("mail", delayed + failing)]);
+        for (var number = 0; number < delayed + failing; number++)
+            await StoreRecordAsync(number, $"{{\"attempts\":1,\"delay\":{(number < delayed ? Quarter : "null")}}}");
+
+        var status = await QueueStatus.ReadAsync(Admin, Mail);
+
+        Assert.InRange(status.Failing, failing - margin, failing + margin);
+        Assert.Equal(delayed + failing, status.Delayed + status.Failing);
+        Assert.Equal(failing > 100 ? ["failing"] : [], status.Alerts);
+        Assert.Equal((Math.Min(failing, 100), 100), (status.Items.Count, status.Untried.Count));
+    }
+
+    [Fact]
+    public async Task A_delay_is_no_error_in_a_span_or_a_metric_and_a_sampler_sees_the_item()
+    {
+        const string Traced = "/greylisted";
+        using var attempts = new MetricCollector<double>(null, Telemetry.Name, "zookeeper.queue.attempt.duration");
+        List<Activity> spans = [];
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name == Telemetry.Name,
+            Sample = (ref options) => options.Tags?.ToDictionary() is { } tags
+                && tags.GetValueOrDefault("messaging.destination.name") is Traced && tags.ContainsKey("messaging.message.id")
+                ? ActivitySamplingResult.AllData
+                : ActivitySamplingResult.None,
+            ActivityStopped = span =>
+            {
+                if (span.DisplayName == $"process {Traced}")
+                    spans.Add(span);
+            },
+        };
+        ActivitySource.AddActivityListener(listener);
+        var queue = new WorkQueue(Client, Traced);
+        await queue.EnqueueAsync(default);
+
+        _ = queue.RunAsync(Greylist, Stop);
+        Pass(1);
+
+        Assert.Equal(ActivityStatusCode.Unset, Assert.Single(spans).Status);
+        var measured = attempts.GetMeasurementSnapshot().Single(each => each.Tags["zookeeper.path"] is Traced);
+        Assert.Equal("delayed", measured.Tags["zookeeper.state"]);
+    }
+
+    [Fact]
+    public async Task A_stored_error_has_its_innermost_cause_even_after_a_long_message()
+    {
+        await PutAsync("a");
+        var cause = new IOException("Cannot connect.", new TimeoutException("No route."));
+
+        _ = Run((_, _) => throw new InvalidOperationException(new string('x', 1000), cause));
+        Pass(0.5);
+
+        var error = Assert.Single((await QueueStatus.ReadAsync(Admin, Mail)).Items).LastError;
+        Assert.Matches(@"^InvalidOperationException: x{99,150} \(TimeoutException: No route\.\)$", error);
     }
 
     [Fact]

@@ -65,7 +65,7 @@ public sealed class WorkerFormatTests : QueueScene
         var time = Clock.GetUtcNow().ToUnixTimeMilliseconds();
         Assert.Equal([$"entry-100-{time:D13}-0000000001"], await NamesAsync("dead/entries"));
         Assert.Equal(
-            ["""{"attempts":1,"by":"web1:412","error":"IOException: No such user: ann"}"""],
+            ["""{"attempts":1,"by":"web1:412","error":"IOException: No such user: ann","name":"entry-100-0000000001"}"""],
             await TextsAsync("dead/attempts"));
     }
 
