@@ -1,4 +1,4 @@
-using Microsoft.AspNetCore.Builder;
+using Quoll.Extensions;
 using Quoll.Recipes;
 
 namespace Quoll.Samples.SearchCluster;
@@ -9,80 +9,37 @@ namespace Quoll.Samples.SearchCluster;
 /// <param name="Hits">The best hits of all parts.</param>
 internal sealed record Answer(string Master, IReadOnlyList<int> Missing, IReadOnlyList<Hit> Hits);
 
-/// <summary>
-/// The master or the standby. Both follow the index servers all the time, so that the standby is ready to take over. Both answer queries;
-/// the election decides which of them clients ask.
-/// </summary>
-internal sealed class Master(string name, int parts, TreeCache indexes)
+/// <summary>The master or the standby. Both can answer queries; the election decides which of them is called.</summary>
+internal sealed class Master(SampleRun run) : ILeaderService
 {
-    private const int MaxHits = 10;
-    private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(2) };
+    public static readonly TimeSpan PartTimeout = TimeSpan.FromSeconds(6);
 
     public static async Task RunAsync(SampleRun run)
     {
-        var name = run.Arguments[0];
-        await using var client = await run.ConnectAsync();
-        var parts = await Cluster.OpenAsync(client, run.Stop);
-        await using var indexes = new TreeCache(client, Cluster.Indexes);
-        await indexes.Ready;
-        var master = new Master(name, parts, indexes);
-        await using var web = await Web.StartAsync(app => app.MapGet("/search", master.SearchAsync));
-        var address = web.Urls.First();
-        Console.WriteLine($"{name} is at {address}");
-
-        var following = master.FollowAsync(run.Stop);
-        var election = new LeaderElection(client, Cluster.Masters, new ElectionOptions { Identity = address });
-        await election.RunAsync(LeadAsync, run.Stop);
-        await following;
-
-        // The master has nothing else to do: the election publishes its address to clients.
-        async Task LeadAsync(LockHandle leadership, CancellationToken lost)
-        {
-            Console.WriteLine($"{name} is the master");
-            await Task.Delay(Timeout.Infinite, lost);
-        }
+        var builder = Web.CreateBuilder(run);
+        builder.Services.AddSingleton(run).AddZooKeeperLeaderService<Master>("master", "/search/masters");
+        builder.Services.AddCaller(eachTry: PartTimeout / 3, total: PartTimeout);
+        var app = builder.Build();
+        app.MapGet("/search", (string q, HttpClient http, CancellationToken aborted) =>
+            SearchAsync(run.Arguments[0], q, http, aborted));
+        await app.RunAsync(run.Stop);
     }
 
-    private async Task FollowAsync(CancellationToken stop)
+    // The master has nothing else to do: the library publishes its address while this method runs.
+    public Task ExecuteAsync(LockHandle leadership, CancellationToken cancellationToken)
     {
-        var last = "";
-        await foreach (var snapshot in indexes.ObserveSnapshotsAsync(stop))
-        {
-            var servers = Read(snapshot).ToList();
-            var served = Enumerable.Range(1, parts).Count(part => servers.Exists(server => server.Serves(part)));
-            var now = $"{name} sees {served} of {parts} parts served, and {servers.Count} index servers";
-            if (now != last)
-                Console.WriteLine(last = now);
-        }
+        Console.WriteLine($"{run.Arguments[0]} is the master");
+        return Task.Delay(Timeout.Infinite, cancellationToken);
     }
 
-    private async Task<Answer> SearchAsync(string q, CancellationToken aborted)
+    private static async Task<Answer> SearchAsync(string name, string q, HttpClient http, CancellationToken aborted)
     {
-        var servers = Read(indexes.Snapshot).ToList();
-        var asked = Enumerable.Range(1, parts).Select(async part => (Part: part, Hits: await AskAsync(servers, part, q, aborted)));
-        var answers = await Task.WhenAll(asked);
+        var parts = Enumerable.Range(1, PartIndex.Parts).ToArray();
+        var hits = await Task.WhenAll(parts.Select(part =>
+            http.TryGetAsync<Hit[]>($"http://part{part}/parts/{part}?q={Uri.EscapeDataString(q)}", aborted)));
         return new Answer(
             name,
-            [.. answers.Where(answer => answer.Hits is null).Select(answer => answer.Part)],
-            [.. answers.SelectMany(answer => answer.Hits ?? []).OrderByDescending(hit => hit.Score).Take(MaxHits)]);
+            [.. parts.Where(part => hits[part - 1] is null)],
+            [.. hits.SelectMany(some => some ?? []).OrderByDescending(hit => hit.Score).Take(PartIndex.MaxHits)]);
     }
-
-    private static async Task<Hit[]?> AskAsync(List<IndexEntry> servers, int part, string q, CancellationToken aborted)
-    {
-        if (servers.Find(server => server.Serves(part)) is not { } server)
-            return null;
-        try
-        {
-            return await Http.GetFromJsonAsync<Hit[]>($"{server.Address}/parts/{part}?q={Uri.EscapeDataString(q)}", aborted);
-        }
-        catch (Exception e) when (e is HttpRequestException or TaskCanceledException && !aborted.IsCancellationRequested)
-        {
-            // The server has just died. The answers of the others are still useful.
-            Console.WriteLine($"no answer for part {part}: {e.Message}");
-            return null;
-        }
-    }
-
-    private static IEnumerable<IndexEntry> Read(TreeSnapshot snapshot) =>
-        snapshot.Root?.Children.Values.Select(server => IndexEntry.Read(server.Data.Span)) ?? [];
 }

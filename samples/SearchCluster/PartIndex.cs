@@ -11,6 +11,8 @@ internal sealed record Hit(string Document, int Score, string Text);
 /// <summary>A full-text index of the paragraphs in one part of the collection.</summary>
 internal sealed class PartIndex
 {
+    public const int Parts = 3;
+    public const int MaxHits = 10;
     private const int Beginning = 100;
     private readonly Dictionary<string, string> _texts = [];
     private readonly Dictionary<string, Dictionary<string, int>> _occurrences = new(StringComparer.OrdinalIgnoreCase);
@@ -19,10 +21,8 @@ internal sealed class PartIndex
 
     public int Part { get; }
 
-    public DateTimeOffset Built { get; } = DateTimeOffset.UtcNow;
-
     /// <summary>Reads the collection and indexes this part's paragraphs; the parts get the paragraphs in turn.</summary>
-    public static PartIndex Build(int part, int parts)
+    public static PartIndex Build(int part)
     {
         var index = new PartIndex(part);
         var turn = 0;
@@ -30,7 +30,7 @@ internal sealed class PartIndex
         {
             foreach (var (number, paragraph) in File.ReadAllText(page).Split("\n\n").Index())
             {
-                if (turn++ % parts == part - 1)
+                if (turn++ % Parts == part - 1)
                     index.Add($"{Path.GetFileName(page)} {number + 1}", paragraph);
             }
         }
@@ -39,14 +39,14 @@ internal sealed class PartIndex
     }
 
     /// <summary>Returns the hits with the highest scores.</summary>
-    public IEnumerable<Hit> Search(string query, int limit) =>
+    public IEnumerable<Hit> Search(string query) =>
         (from word in Words(query).Distinct(StringComparer.OrdinalIgnoreCase)
          where _occurrences.ContainsKey(word)
          from occurrence in _occurrences[word]
          group occurrence.Value by occurrence.Key into document
          let score = document.Sum()
          orderby score descending, document.Key
-         select new Hit(document.Key, score, _texts[document.Key])).Take(limit);
+         select new Hit(document.Key, score, _texts[document.Key])).Take(MaxHits);
 
     private static IEnumerable<string> Words(string text) => Regex.Matches(text, @"\w+").Select(match => match.Value);
 

@@ -1,20 +1,53 @@
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
-using Microsoft.Extensions.Logging;
+using System.Text.Json;
+using Microsoft.Extensions.Http.Resilience;
+using Polly;
+using Polly.Timeout;
 
 namespace Quoll.Samples.SearchCluster;
 
-/// <summary>A small web server on loopback.</summary>
+/// <summary>What the three roles share: a web server on loopback, and calls with retries.</summary>
 internal static class Web
 {
-    public static async Task<WebApplication> StartAsync(Action<WebApplication> map, string port = "0")
+    public static WebApplicationBuilder CreateBuilder(SampleRun run, string port = "0")
     {
         var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
+        builder.Logging.ClearProviders().AddSimpleConsole().AddFilter(_ => false).AddFilter("Quoll", LogLevel.Warning);
         builder.WebHost.UseUrls($"http://127.0.0.1:{port}");
-        var app = builder.Build();
-        map(app);
-        await app.StartAsync();
-        return app;
+
+        // Variables such as ZooKeeper__Tls add the settings for a secure ensemble.
+        builder.Services.AddZooKeeper(builder.Configuration.GetSection("ZooKeeper")).AddZooKeeper(settings =>
+            (settings.ConnectionString, settings.SessionTimeout) = (run.ConnectionString, run.SessionTimeout));
+        return builder;
+    }
+
+    /// <summary>Adds an HTTP client that calls services by name. Each retry goes to the next instance.</summary>
+    public static void AddCaller(this IServiceCollection services, TimeSpan eachTry, TimeSpan total)
+    {
+        var http = services.AddZooKeeperServiceDiscovery().AddHttpClient("");
+        http.AddResilienceHandler("retries", pipeline => pipeline
+            .AddTimeout(total)
+            .AddRetry(new HttpRetryStrategyOptions
+            {
+                MaxRetryAttempts = int.MaxValue,
+                Delay = TimeSpan.FromMilliseconds(10),
+                MaxDelay = TimeSpan.FromMilliseconds(250),
+            })
+            .AddTimeout(eachTry));
+        http.AddServiceDiscovery();
+    }
+
+    /// <summary>Returns null if no instance has answered in time.</summary>
+    public static async Task<T?> TryGetAsync<T>(this HttpClient http, string uri, CancellationToken aborted)
+        where T : class
+    {
+        try
+        {
+            return await http.GetFromJsonAsync<T>(uri, aborted);
+        }
+        catch (Exception e) when (e is TimeoutRejectedException or HttpRequestException or IOException or JsonException)
+        {
+            Console.WriteLine($"no answer from {new Uri(uri).Host}: {e.Message}");
+            return null;
+        }
     }
 }

@@ -1,54 +1,75 @@
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Quoll.Client;
 using Quoll.Recipes;
 
 namespace Quoll.ServiceDiscovery;
 
-/// <summary>Registers a host after its web server has started, and removes the registration before the web server stops. The host's start
-/// does not wait for ZooKeeper.</summary>
-internal sealed class HostRegistration(ZooKeeperClient client, string path, Func<ServiceInstance?> describe, ILogger logger)
-    : IHostedLifecycleService, IDisposable
+/// <summary>Keeps this host registered as one instance of a service. Its start does not wait for ZooKeeper.</summary>
+internal sealed class HostRegistration : IAsyncDisposable
 {
-    private readonly ServiceRegistry _registry = new(client, path);
+    private readonly ZooKeeperClient _client;
+    private readonly ServiceInstance _instance;
+    private readonly ServicePresence _presence;
     private readonly CancellationTokenSource _stop = new();
-    private Task _running = Task.CompletedTask;
+    private readonly Lock _gate = new();
+    private readonly Task _running;
+    private Task<ServiceRegistration>? _registering;
 
-    public Task StartedAsync(CancellationToken cancellationToken)
+    public HostRegistration(
+        ZooKeeperClient client, string path, ServiceInstance instance, ServicePresence presence, ILogger logger)
     {
-        if (describe() is not { } instance)
-        {
-            logger.NoAddress();
-            return Task.CompletedTask;
-        }
-
+        (_client, _instance, _presence) = (client, instance, presence);
+        var registry = new ServiceRegistry(client, path);
         _running = Repetition.UntilStoppedAsync(
-            () => StayRegisteredAsync(instance), why => logger.NotRegistered(instance.Name, why), client.Options.TimeProvider, _stop.Token);
-        return Task.CompletedTask;
+            () => StayRegisteredAsync(registry, logger), why => logger.NotRegistered(instance.Name, why),
+            client.Options.TimeProvider, _stop.Token);
     }
 
-    public async Task StoppingAsync(CancellationToken cancellationToken)
+    public bool HasEnded => _running.IsCompleted;
+
+    public TimeSpan RequestTimeout => _client.Options.RequestTimeout;
+
+    private ServiceInstance Wanted => _presence.IsAway ? _instance with { IsEnabled = false } : _instance;
+
+    /// <summary>Waits until the znode says whether the host is in service, or there is no znode.</summary>
+    public async Task UpdateAsync()
+    {
+        Task<ServiceRegistration> registering;
+        lock (_gate)
+            registering = _registering!;
+        try
+        {
+            var registration = await registering.ConfigureAwait(false);
+            _presence.OnListed();
+            Task updating;
+            var since = registration.Instance.RegisteredAt;
+            lock (_gate)
+                updating = registration.UpdateAsync(Wanted with { RegisteredAt = since }).AsTask();
+            await updating.ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is ZooKeeperException or ObjectDisposedException or OperationCanceledException)
+        {
+            // The registration has ended. The loop reports a refusal, and its next attempt has the wanted state.
+        }
+    }
+
+    public void Stop() => _stop.Cancel();
+
+    public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync().ConfigureAwait(false);
-        await _running.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await _running.ConfigureAwait(false);
     }
 
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public void Dispose() => _stop.Cancel();
-
-    private async Task StayRegisteredAsync(ServiceInstance instance)
+    private async Task StayRegisteredAsync(ServiceRegistry registry, ILogger logger)
     {
-        var registration = await _registry.RegisterAsync(instance, _stop.Token).ConfigureAwait(false);
+        lock (_gate)
+            _registering = registry.RegisterAsync(Wanted, _stop.Token).AsTask();
+        var registration = await _registering.ConfigureAwait(false);
         await using var _ = registration.ConfigureAwait(false);
-        logger.Registered(instance.Name, instance.Address, instance.Port ?? instance.SslPort);
+        _presence.OnListed();
+        logger.Registered(_instance.Name, _instance.Address, _instance.Port ?? _instance.SslPort);
         while (registration.State != RegistrationState.Closed)
-            await Task.Delay(Repetition.Pause, client.Options.TimeProvider, _stop.Token).ConfigureAwait(false);
+            await Task.Delay(Repetition.Pause, _client.Options.TimeProvider, _stop.Token).ConfigureAwait(false);
     }
 }

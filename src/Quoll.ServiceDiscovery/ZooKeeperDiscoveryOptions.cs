@@ -6,4 +6,16 @@ public sealed class ZooKeeperDiscoveryOptions
     /// <summary>True if <c>http://orders:9090</c> calls port 9090 of each instance. By default, it calls the port that
     /// the instance has registered, and 9090 applies only when DNS resolves the name.</summary>
     public bool UsesPortOfUri { get; set; }
+
+    /// <summary>
+    /// How long a host waits for its callers to learn that it has left service, before it stops or
+    /// <see cref="ServicePresence.LeaveAsync"/> returns. One second by default, and at most an hour.
+    /// </summary>
+    public TimeSpan LeaveDelay
+    {
+        get;
+        set => field = value >= TimeSpan.Zero && value <= TimeSpan.FromHours(1)
+            ? value
+            : throw new ArgumentOutOfRangeException(nameof(value), value, "LeaveDelay must be from zero to one hour.");
+    } = TimeSpan.FromSeconds(1);
 }

@@ -1,9 +1,10 @@
-using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.Extensions.Hosting;
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.ServiceDiscovery;
 using Quoll.Client;
+using Quoll.Extensions;
 using Quoll.Recipes;
 using Quoll.ServiceDiscovery;
 
@@ -39,17 +40,50 @@ public static class ZooKeeperServiceDiscovery
     /// <exception cref="ArgumentException">Clients could not resolve the name.</exception>
     public static IServiceCollection AddZooKeeperServiceInstance(
         this IServiceCollection services, string name, Func<ServiceInstance, ServiceInstance>? adjust = null, string path = DefaultPath,
-        string? key = null)
+        string? key = null) =>
+        AddPresence(services).AddSingleton(new Listing(Checked(name), adjust, path, key));
+
+    /// <summary>
+    /// Adds a leader service as <c>AddLeaderService</c> does. While this web host leads, it is also the instance of a
+    /// service, so callers reach the leader by that name.
+    /// </summary>
+    /// <param name="services">The program's services.</param>
+    /// <param name="name">The service's name: a host name without dots. Case does not matter.</param>
+    /// <param name="election">The election's znode.</param>
+    /// <param name="options">The election's options.</param>
+    /// <param name="adjust">Receives the instance with the host's address, and returns the one to register.</param>
+    /// <param name="path">The parent of the services' znodes.</param>
+    /// <param name="key">The name of the client, if it is one of several.</param>
+    /// <exception cref="ArgumentException">Clients could not resolve the name.</exception>
+    public static IServiceCollection AddZooKeeperLeaderService<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
+        this IServiceCollection services, string name, string election, ElectionOptions? options = null,
+        Func<ServiceInstance, ServiceInstance>? adjust = null, string path = DefaultPath, string? key = null)
+        where T : class, ILeaderService
+    {
+        var listing = new Listing(Checked(name), adjust, path, key);
+        return AddPresence(services).AddPublishedLeaderService<T>(election, options, key, (provider, lost) =>
+        {
+            // A service that is slow to end must not stay listed beside its successor.
+            var registration = listing.Register(provider);
+            lost.Register(() => registration?.Stop());
+            return registration;
+        });
+    }
+
+    private static IServiceCollection AddPresence(IServiceCollection services)
+    {
+        services.AddOptions().TryAddSingleton(
+            provider => new ServicePresence(provider.GetRequiredService<IOptions<ZooKeeperDiscoveryOptions>>().Value));
+        return services.AddHostedService<HostListings>();
+    }
+
+    private static string Checked(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
         name = name.ToLowerInvariant();   // as Uri does with a host
-        if (!RegisteredEndpoints.IsServiceName(name))
-            throw new ArgumentException(
-                $"Clients could not resolve a service named '{name}'. The name must be a valid host name without dots.",
-                nameof(name));
-        return services.AddSingleton<IHostedService>(provider => new HostRegistration(
-            provider.GetRequiredKeyedService<ZooKeeperClient>(key), path,
-            () => HostInstance.Describe(name, provider.GetService<IServer>(), adjust),
-            provider.GetRequiredService<ILogger<HostRegistration>>()));
+        return RegisteredEndpoints.IsServiceName(name) ? name : throw new ArgumentException(
+            $"Clients could not resolve a service named '{name}'. The name must be a valid host name without dots.",
+            nameof(name));
     }
 }

@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.ServiceDiscovery;
 using Quoll.Client;
+using Quoll.Extensions;
 using Quoll.Recipes;
 using Quoll.ServiceDiscovery;
 using Quoll.Testing;
@@ -20,6 +21,10 @@ public sealed class EndpointTests : IAsyncLifetime
     private ZooKeeperClient _client = null!;
     private WebApplication _app = null!;
 
+    private ServicePresence Presence => _app.Services.GetRequiredService<ServicePresence>();
+
+    private ServiceRegistry Registry => new(_client, "/services");
+
     public async ValueTask InitializeAsync()
     {
         _zk = await TestEnsemble.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
@@ -28,7 +33,9 @@ public sealed class EndpointTests : IAsyncLifetime
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { Args = ["Services:pinned:http:0=http://chosen:1"] });
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
         builder.Services.AddSingleton(_ => _zk.CreateClient()).AddSingleton<TimeProvider>(_clock)
-            .AddZooKeeperServiceDiscovery().AddZooKeeperServiceInstance("Orders");
+            .AddZooKeeperServiceDiscovery().AddZooKeeperServiceInstance("Orders")
+            .AddZooKeeperLeaderService<Master>("master", "/masters")
+            .Configure<ZooKeeperDiscoveryOptions>(options => options.LeaveDelay = TimeSpan.Zero);
         _app = builder.Build();
     }
 
@@ -128,6 +135,97 @@ public sealed class EndpointTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_host_is_out_of_service_until_all_its_handles_are_disposed_of_also_from_its_start()
+    {
+        var early = await Presence.LeaveAsync();
+        await _app.StartAsync();
+        var second = await Presence.LeaveAsync();
+        await early.DisposeAsync();
+        await early.DisposeAsync();
+        Assert.Single((await _client.GetChildrenAsync("/services/orders")).Names);
+        Assert.Empty(await Registry.ResolveAsync("orders"));
+
+        await second.DisposeAsync();
+        Assert.Single(await Registry.ResolveAsync("orders"));
+        await using (await Presence.LeaveAsync())
+            Assert.Empty(await Registry.ResolveAsync("orders"));
+    }
+
+    [Fact]
+    public async Task Leaving_and_stopping_wait_for_the_callers_and_a_cancelled_leave_is_undone()
+    {
+        _app.Services.GetRequiredService<IOptions<ZooKeeperDiscoveryOptions>>().Value.LeaveDelay = TimeSpan.FromHours(1);
+        await _app.StartAsync();
+        await UntilListedAsync("orders", true);
+        using CancellationTokenSource endOfLeave = new(), endOfStop = new();
+
+        var leaving = Presence.LeaveAsync(endOfLeave.Token).AsTask();
+        await UntilListedAsync("orders", false);
+        await endOfLeave.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leaving);
+        await UntilListedAsync("orders", true);
+
+        var address = new Uri(_app.Urls.Single());
+        var stopping = _app.StopAsync(endOfStop.Token);
+        await UntilListedAsync("orders", false);
+        using var http = new HttpClient();
+        Assert.Equal(HttpStatusCode.NotFound, (await http.GetAsync(address)).StatusCode);
+        Assert.False(stopping.IsCompleted);
+        await endOfStop.CancelAsync();
+        await stopping;
+    }
+
+    [Fact]
+    public async Task Without_a_server_a_host_cannot_leave()
+    {
+        await _app.StartAsync();
+        await UntilListedAsync("orders", true);
+        _zk.Faults.Freeze(_zk.Servers[0]);
+
+        var leaving = Presence.LeaveAsync().AsTask();
+        _clock.Advance(TimeSpan.FromMinutes(2));
+        Assert.False(leaving.IsCompleted);
+        _zk.Faults.Heal();
+
+        await AdvanceUntilAsync(() => Task.FromResult(leaving.IsCompleted));
+        await leaving;
+        await UntilListedAsync("orders", false);
+    }
+
+    [Fact]
+    public async Task A_leader_is_listed_only_during_its_term()
+    {
+        var election = new LeaderElection(_client, "/masters");
+        var other = await election.CampaignAsync();
+        await _app.StartAsync();
+        await AdvanceUntilAsync(async () => (await election.GetCandidatesAsync()).Count == 2);
+        Assert.Empty(await Registry.ResolveAsync("master"));
+
+        await other.DisposeAsync();
+        await UntilListedAsync("master", true);
+        var next = election.CampaignAsync().AsTask();
+        await AdvanceUntilAsync(async () => (await election.GetCandidatesAsync()).Count == 2);
+        await _client.DeleteAsync((await election.GetLeaderAsync())!.Path);
+        await UntilListedAsync("master", false);
+        await (await next).DisposeAsync();
+        await UntilListedAsync("master", true);
+    }
+
+    [Theory]
+    [InlineData("""{"metadata":{"instance_status":"OUT_OF_SERVICE"}}""", false)]
+    [InlineData("""{"metadata":{"instance_status":"DOWN"}}""", false)]
+    [InlineData("""{"metadata":{"instance_status":"up"}}""", true)]
+    [InlineData("""{"metadata":{"instance_status":null}}""", true)]
+    [InlineData("""{"metadata":[]}""", true)]
+    [InlineData("7", true)]
+    public async Task An_instance_of_Spring_gets_requests_unless_its_status_is_not_up(string payload, bool isCalled)
+    {
+        await _client.PutAsync(
+            "/services/shop/1", $$"""{"name":"shop","id":"1","address":"a","port":81,"payload":{{payload}} }""");
+        Assert.Equal(isCalled ? "http://a:81/" : "shop:80", Describe(await ResolveAsync("http://shop")));
+    }
+
+    [Fact]
     public void A_host_that_listens_on_all_addresses_registers_one_of_them()
     {
         _app.Urls.Add("http://[::]:80");
@@ -150,6 +248,10 @@ public sealed class EndpointTests : IAsyncLifetime
     [InlineData("orders.shop")]
     public void A_name_that_clients_cannot_resolve_is_refused(string name) =>
         Assert.Throws<ArgumentException>(() => new ServiceCollection().AddZooKeeperServiceInstance(name));
+
+    private Task UntilListedAsync(string name, bool isListed) =>
+        AdvanceUntilAsync(async () =>
+            Describe(await ResolveAsync($"http://{name}")) == (isListed ? $"{_app.Urls.Single()}/" : $"{name}:80"));
 
     private Task<ServiceRegistration> RegisterAsync(string name, string address, int port, int? sslPort = null) =>
         new ServiceRegistry(_client, "/services")
@@ -179,4 +281,10 @@ public sealed class EndpointTests : IAsyncLifetime
 
     private static string Describe(ServiceEndpointSource source) =>
         string.Join(' ', source.Endpoints.Select(endpoint => $"{endpoint}").Order(StringComparer.Ordinal));
+
+    private sealed class Master : ILeaderService
+    {
+        public Task ExecuteAsync(LockHandle leadership, CancellationToken cancellationToken) =>
+            Task.Delay(Timeout.Infinite, cancellationToken);
+    }
 }

@@ -3,7 +3,9 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Polly;
 using Quoll.Client;
+using Quoll.Extensions;
 using Quoll.Recipes;
+using Quoll.ServiceDiscovery;
 using Quoll.Tests.Docs.BadDays;
 
 namespace Quoll.Integrations.Tests;
@@ -49,6 +51,8 @@ public sealed class DiscoveryExample : Example
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
         builder.Services.ConfigureHttpClientDefaults(http => http.ConfigurePrimaryHttpMessageHandler(() => new Echo()));
 
+        builder.Services.Configure<ZooKeeperDiscoveryOptions>(options => options.LeaveDelay = TimeSpan.Zero);
+
         builder.Services.AddZooKeeperServiceInstance("orders");
 
         builder.Services.AddZooKeeperServiceDiscovery();
@@ -79,5 +83,55 @@ public sealed class DiscoveryExample : Example
         protected override Task<HttpResponseMessage> SendAsync(
             HttpRequestMessage request, CancellationToken cancellationToken) =>
             Task.FromResult(new HttpResponseMessage { Content = new StringContent($"{request.RequestUri!.Port}") });
+    }
+}
+
+/// <summary>A leader that callers find by a name, and that leaves service for each rebuild of its index.</summary>
+public sealed class PresenceExample : Example
+{
+    private int _rebuilds;
+    private int _seen;
+
+    protected override async Task RunAsync(ZooKeeperClient client, CancellationToken stop)
+    {
+        var builder = Prepare(WebApplication.CreateEmptyBuilder(new()));
+        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        builder.Services.Configure<ZooKeeperDiscoveryOptions>(options => options.LeaveDelay = TimeSpan.Zero);
+
+        builder.Services.AddZooKeeperLeaderService<Master>("master", election: "/masters");
+
+        var host = builder.Build();
+        await Task.WhenAll(
+            RunHostAsync(host, stop), RebuildAsync(host.Services.GetRequiredService<ServicePresence>(), stop));
+    }
+
+    protected override async Task<bool> IsWorkingAsync()
+    {
+        if (_rebuilds == _seen || await new ServiceRegistry(Other, "/services").ResolveAsync("master") is not [_])
+            return false;
+        _seen = _rebuilds;
+        return true;
+    }
+
+    private async Task RebuildAsync(ServicePresence presence, CancellationToken token)
+    {
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(5), Clock);
+        while (await timer.WaitForNextTickAsync(token))
+        {
+            await using (await presence.LeaveAsync(token))
+                await RebuildIndexAsync(token);
+        }
+    }
+
+    private Task RebuildIndexAsync(CancellationToken token)
+    {
+        Interlocked.Increment(ref _rebuilds);
+        return Task.Delay(TimeSpan.FromSeconds(1), Clock, token);
+    }
+
+    private sealed class Master : ILeaderService
+    {
+        public Task ExecuteAsync(LockHandle leadership, CancellationToken cancellationToken) =>
+            Task.Delay(Timeout.Infinite, cancellationToken);
     }
 }

@@ -1,6 +1,4 @@
-using System.Net;
 using System.Text.Json.Nodes;
-using Quoll.Client;
 using Quoll.Interop.Clients;
 using Quoll.Interop.Recipes;
 using Quoll.Interop.Servers;
@@ -21,94 +19,54 @@ public sealed class SearchClusterTests(RecipeServers servers) : IDisposable
 
     [Fact]
     [Trait("server", "Apache")]
-    public async Task Answers_list_missing_parts_when_an_index_server_dies_and_the_standby_takes_over_from_a_dead_master()
+    public async Task Answers_are_complete_during_rebuilds_and_crashes_until_a_part_has_no_server()
     {
         var zookeeper = await servers.ServersAsync();
-        await CutIntoPartsAsync(zookeeper, 3);
-        var indexes = new[]
-        {
-            StartMortal(zookeeper, "index", "index-1"), StartMortal(zookeeper, "index", "index-2"),
-            Start(zookeeper, "index", "index-3"), Start(zookeeper, "index", "index-4"),
-        };
+        var (first, second) = (StartMortal(zookeeper, "index", "a", "1"), StartMortal(zookeeper, "index", "b", "1"));
+        ClientProgram[] others = [Start(zookeeper, "index", "c", "2"), Start(zookeeper, "index", "d", "3")];
         var mona = StartMortal(zookeeper, "master", "mona");
         await mona.ExpectAsync("mona is the master");
         var lena = Start(zookeeper, "master", "lena");
-        await lena.ExpectAsync("lena sees 3 of 3 parts served, and 4 index servers");
-        await mona.ExpectAsync("mona sees 3 of 3 parts served, and 4 index servers");
         var (web, address) = await StartWebAsync(zookeeper);
-        await AssertAnswerAsync(address, "mona");
+        var complete = await AssertAnswerAsync(address, "mona");
 
-        // With three parts and four servers, a server that was building has replaced one that served.
-        foreach (var index in indexes)
-            await index.ExpectAsync(line => line.Contains(" serves part ", StringComparison.Ordinal));
-        await AssertAnswerAsync(address, "mona");
+        var rebuilds = Task.WhenAll(first.ExpectAsync("a has rebuilt part 1"), second.ExpectAsync("b has rebuilt part 1"));
+        while (!rebuilds.IsCompleted)
+            Assert.Equal(complete, $"{(await AskAsync(address))["hits"]}");
+        await rebuilds;
 
-        // Whatever the killed server was doing, the other three serve all parts in the end.
-        indexes[0].Kill();
-        await mona.ExpectAsync("mona sees 3 of 3 parts served, and 3 index servers");
-        await AssertAnswerAsync(address, "mona");
-
-        // Once all parts were served, none of them became unavailable while servers replaced each other.
-        var four = mona.Said.Where(line => line.EndsWith(" and 4 index servers", StringComparison.Ordinal)).ToList();
-        Assert.Equal("mona sees 3 of 3 parts served, and 4 index servers", four[^1]);
-        Assert.Single(four, four[^1]);
-
+        first.Kill();
         mona.Kill();
-        await AssertAnswerAsync(address, "lena");
-        indexes[1].Kill();
-        await lena.ExpectAsync("lena sees 2 of 3 parts served, and 2 index servers");
-        await AssertAnswerAsync(address, "lena", missing: 1);
-        foreach (var program in new[] { indexes[2], indexes[3], lena, web })
+        Assert.Equal(complete, await AssertAnswerAsync(address, "lena"));
+        second.Kill();
+        Assert.NotEqual(complete, await AssertAnswerAsync(address, "lena", missing: 1));
+        foreach (var program in others.Concat([lena, web]))
             await program.FinishAsync();
     }
 
     [Fact]
     [Trait("server", "Apache")]
-    public async Task An_operator_can_name_the_master_while_ZooKeeper_is_unreachable()
+    public async Task Queries_are_answered_while_ZooKeeper_is_unreachable()
     {
         var zookeeper = await servers.ServersAsync();
-        await CutIntoPartsAsync(zookeeper, 1);
         await using var wire = new RelaySet();
         var wired = wire.To(zookeeper.Split(',', '/')[0]) + zookeeper[zookeeper.IndexOf('/')..];
-        Start(wired, "index", "index-1");
-        var mona = StartMortal(wired, "master", "mona");
-        await mona.ExpectAsync("mona is the master");
-        var lena = Start(wired, "master", "lena");
-        var there = (await lena.ExpectAsync(line => line.StartsWith("lena is at ", StringComparison.Ordinal)))["lena is at ".Length..];
-        await lena.ExpectAsync("lena sees 1 of 1 parts served, and 1 index servers");
-        var (web, address) = await StartWebAsync(wired);
-        await AssertAnswerAsync(address, "mona");
-        Assert.Equal(HttpStatusCode.Conflict, (await NameAsync(address, there)).StatusCode);
+        foreach (var part in (string[])["1", "2", "3"])
+            Start(zookeeper, "index", $"index-{part}", part);
+        Start(wired, "master", "mona");
+        var (_, address) = await StartWebAsync(wired);
+        var complete = await AssertAnswerAsync(address, "mona");
 
-        // All processes are cut off and continue with what they last read.
         wire.Cut();
-        await web.ExpectAsync("ZooKeeper is unreachable: the operator can name the master");
-        await AssertAnswerAsync(address, "mona");
-        mona.Kill();
-        var asked = AssertAnswerAsync(address, "lena");
-        Assert.Equal(HttpStatusCode.OK, (await NameAsync(address, there)).StatusCode);
-        await asked;
 
-        // The operator's choice ends, and the election has the same result.
-        wire.Mend();
-        await web.ExpectAsync("ZooKeeper is reachable again");
-        await web.ExpectAsync($"the master is {there}");
-        Assert.Equal(HttpStatusCode.Conflict, (await NameAsync(address, there)).StatusCode);
-        await web.FinishAsync();
+        Assert.Equal(complete, await AssertAnswerAsync(address, "mona"));
     }
 
-    private static async Task CutIntoPartsAsync(string zookeeper, int parts)
-    {
-        await using var client = await ZooKeeperClient.ConnectAsync(zookeeper);
-        await client.CreateAsync("/search");
-        await client.CreateAsync("/search/parts", System.Text.Encoding.UTF8.GetBytes($"{parts}"));
-    }
+    private ClientProgram Start(string zookeeper, string role, params string[] arguments) =>
+        Own(SampleProgram.Start("SearchCluster", zookeeper, role, arguments));
 
-    private ClientProgram Start(string zookeeper, string role, string argument) =>
-        Own(SampleProgram.Start("SearchCluster", zookeeper, role, argument));
-
-    private ClientProgram StartMortal(string zookeeper, string role, string argument) =>
-        Own(SampleProgram.StartMortal("SearchCluster", zookeeper, role, argument));
+    private ClientProgram StartMortal(string zookeeper, string role, params string[] arguments) =>
+        Own(SampleProgram.StartMortal("SearchCluster", zookeeper, role, arguments));
 
     private ClientProgram Own(ClientProgram program)
     {
@@ -124,21 +82,22 @@ public sealed class SearchClusterTests(RecipeServers servers) : IDisposable
     }
 
     // On a busy machine, a new index server needs longer for its first answer than the master waits.
-    private async Task AssertAnswerAsync(string address, string master, int missing = 0)
+    private async Task<string> AssertAnswerAsync(string address, string master, int missing = 0)
     {
         JsonObject? answer = null;
         await Deadline.UntilAsync(
             TimeSpan.FromMinutes(1), $"an answer with {missing} missing parts",
             async () =>
             {
-                answer = await _http.GetFromJsonAsync<JsonObject>($"{address}/search?q=session+timeout");
-                Assert.Equal(master, (string?)answer!["master"]);
+                answer = await AskAsync(address);
+                Assert.Equal(master, (string?)answer["master"]);
                 return answer["missing"]!.AsArray().Count == missing;
             },
             () => $"{answer}");
         Assert.NotEmpty(answer!["hits"]!.AsArray());
+        return $"{answer["hits"]}";
     }
 
-    private Task<HttpResponseMessage> NameAsync(string address, string master) =>
-        _http.PostAsync(new Uri($"{address}/master"), new StringContent(master));
+    private async Task<JsonObject> AskAsync(string address) =>
+        (await _http.GetFromJsonAsync<JsonObject>($"{address}/search?q=session+timeout"))!;
 }
