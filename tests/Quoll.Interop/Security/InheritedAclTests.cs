@@ -346,19 +346,19 @@ public sealed class InheritedAclTests
     }
 
     [Theory]
-    [InlineData("--subtree /", "/app/x", "inheritAcls=/")]
-    [InlineData("--subtree /app --into /", "/x", "")]
-    [InlineData("--subtree /app --into /closed/app --overwrite", "/closed/app/x", "")]
-    [InlineData("--subtree /app --into /app --server ADDRESS/closed", "/closed/app/x", "")]
+    [InlineData("", "--subtree /", "/app/x", "inheritAcls=/")]
+    [InlineData("", "--subtree /app --into /", "/x", "")]
+    [InlineData("", "--subtree /app --into /closed/app --overwrite", "/closed/app/x", "")]
+    [InlineData("/closed", "--subtree /app --into /app", "/closed/app/x", "")]
     public async Task A_restore_of_open_znodes_is_not_public_through_the_root_a_repeat_or_a_chroot(
-        string options, string path, string key)
+        string chroot, string options, string path, string key)
     {
         await using var server = await StartAsync();
         await using var ann = await LogInAsync(server);
         await using var anybody = await ZooKeeperClient.ConnectAsync(server.Address);
         await ann.CommitAsync(new Transaction().Create("/app").Create("/app/x", "secret"u8.ToArray())
-            .Create("/closed", default, Closed));
-        await ann.SetAclAsync("/", [Owner, .. AclEntry.ReadOnly]);
+            .Create("/closed", default, new CreateOptions { Acl = AclEntry.Creator }));
+        await ann.SetAclAsync("/", [.. AclEntry.Creator, Readers]);
         var moment = (await ann.SetAsync("/closed", "")).Mzxid;
         await ann.CommitAsync(new Transaction().Delete("/app/x").Delete("/app"));
         if (key != "")
@@ -366,8 +366,8 @@ public sealed class InheritedAclTests
 
         for (var run = 0; run < 2; run++)
         {
-            await new InProcessShell(server.Address).DoAsync($"restore {server.ConfigFile} --at 0x{moment:x} "
-                + $"{options.Replace("ADDRESS", server.Address, Ordinal)} --auth digest:ann:pw");
+            await new InProcessShell(server.Address + chroot)
+                .DoAsync($"restore {server.ConfigFile} --at 0x{moment:x} {options} --auth digest:ann:pw");
             Assert.Equal("secret", (await ann.GetAsync(path)).Text);
             await Assert.ThrowsAsync<NoAuthException>(async () => await anybody.GetAsync(path));
         }

@@ -81,8 +81,8 @@ public sealed class WorkerCommandTests
         Assert.StartsWith($"{dead[2]} was enqueued again as entry-100-", retried);
         Assert.Equal("1 dead letter was enqueued again\n", rest);
         var queue = new WorkQueue(client, "/q");
-        await using WorkItem three = await queue.TakeAsync(Token), two = await queue.TakeAsync(Token);
-        Assert.Equal(("three", "two"), (TextOf(three), TextOf(two)));
+        await using WorkItem two = await queue.TakeAsync(Token), three = await queue.TakeAsync(Token);
+        Assert.Equal(("two", "three"), (TextOf(two), TextOf(three)));
 
         Run(server, $"quoll queue /q --retry {three.Path.Split('/')[^1]}").Success();
         Run(server, $"quoll queue /q --drop {two.Path.Split('/')[^1]}").Success();
