@@ -115,7 +115,7 @@ internal sealed class JobTerm(
         if (present - due <= plan.MaxDelay)
             return await RunOnceAsync(step, handled with { Last = NewRun(step, due, 1) }, over).ConfigureAwait(false);
 
-        var why = new JobResult(JobOutcome.Missed, "no copy could start it in time");
+        var why = new JobResult(JobOutcome.Missed, "no instance could start it in time");
         var missed = NewRun(step, due, 0).End(why, step.Now) with { Started = null, Deadline = null };
         if (await _store.TryWriteAsync(handled with { Last = missed }, takesRequest: false, over).ConfigureAwait(false))
             logger.Missed(plan.Path, due, plan.MaxDelay);

@@ -2,6 +2,7 @@ using System.Text;
 using Microsoft.AspNetCore.Http;
 using Quoll.Admin.Http;
 using Quoll.Admin.Shapes;
+using Quoll.Client;
 using Quoll.Core;
 using Quoll.Core.Access;
 using Quoll.Protocol;
@@ -164,9 +165,15 @@ internal sealed class DifferenceReader(DataDirectory directory, PeerLoop loop, Z
         if ((Explain(about, changed, then, identities) ?? (isLarge ? "It is larger than 256 kB." : null)) is { } hidden)
             return new ZnodeDifference(changed.Path, kind, null, null, hidden);
         var owner = node == 0 ? then?.Owner ?? 0 : about.Tree.PersistedStatOf(node).EphemeralOwner;
+        var (before, after) = (then?.Acl, node == 0 ? null : about.Tree.Acls[about.Tree[node].Acl].Entries);
+        var hasOtherAcl = before is not null && after is not null && !before.SequenceEqual(after);
         return new ZnodeDifference(
             changed.Path, kind, then?.Data, node == 0 ? null : about.Tree.DataOf(node).ToArray(), null,
-            Ephemeral: ZnodeCopy.KindOf(owner, about.Tree.OwnerTypes) is null);
+            Ephemeral: ZnodeCopy.KindOf(owner, about.Tree.OwnerTypes) is null)
+        {
+            AclBefore = hasOtherAcl ? AclSets.Describe(AclEntry.FromRows(before!)) : null,
+            AclAfter = hasOtherAcl ? AclSets.Describe(AclEntry.FromRows(after!)) : null,
+        };
     }
 
     // Returns the reason why a comparison has no data; null if it has.

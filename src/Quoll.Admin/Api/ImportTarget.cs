@@ -8,7 +8,7 @@ using Quoll.Tools.Subtrees;
 
 namespace Quoll.Admin.Api;
 
-/// <summary>Checks the parents of an import's znodes, so that its plan promises nothing that they forbid.</summary>
+/// <summary>Checks the caller's permissions for an import or an undo, so that its plan promises no more.</summary>
 internal sealed class ImportTarget(ZnodeReader znodes, ProvedIdentity[] identities)
 {
     /// <summary>The missing znodes above a path, highest first. They name no ACL, and so get the default.</summary>
@@ -32,6 +32,27 @@ internal sealed class ImportTarget(ZnodeReader znodes, ProvedIdentity[] identiti
             var needs = parent is null ? Permissions.Create : Permissions.Create | Permissions.Admin;
             if (parent is not { Now: null } && await znodes.AskAsync(about => WhyNot(about, znode, needs)) is { } why)
                 throw why;
+        }
+    }
+
+    /// <exception cref="ApiException">The caller may not change an existing znode as the plan says.</exception>
+    public async Task CheckChangesAsync(IEnumerable<ZnodePair> pairs, RestorePlan plan)
+    {
+        foreach (var pair in pairs.Where(pair => pair is { Then: not null, Now: not null }))
+        {
+            if (plan.NeedsAclOf(pair.Path))
+                await RequireAsync(pair.Path, Permissions.Admin, "the admin permission to change the ACL of");
+            else if (plan.Rules.Overwrite != Overwrite.Nothing && pair.Now!.HasOtherData)
+                await RequireAsync(pair.Path, Permissions.Write | Permissions.Admin, "permission to write");
+        }
+    }
+
+    private async Task RequireAsync(string path, Permissions anyOf, string what)
+    {
+        if (await znodes.AskAsync(about => about.Tree.Find(Encoding.UTF8.GetBytes(path)) is > 0 and var node
+            && !about.MayUse(node, anyOf, identities)))
+        {
+            throw ApiException.NoAuth($"You do not have {what} {path}. Nothing was written.");
         }
     }
 

@@ -17,7 +17,7 @@ namespace Quoll.Admin.Api;
 /// </summary>
 internal sealed class OtherServers(Func<ServerConfig> configuration, MemberRoutes routes)
 {
-    private const int MaxSessions = 200;
+    public const int MaxSessions = 200;
     private const int Fresh = 2000;
 
     /// <summary>After a timeout, a server is not asked for this time (ms). It would delay each answer.</summary>

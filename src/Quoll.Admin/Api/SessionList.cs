@@ -23,17 +23,25 @@ internal sealed class SessionList(PeerLoop loop, RecipeFinder recipes, OtherServ
     /// <summary>Returns the sessions of all servers that can be asked, with their parts in recipes.</summary>
     public async Task<SessionsAnswer> ReadAsync(SessionQuery query, ProvedIdentity[] identities, CancellationToken stop)
     {
-        var own = await ReadOwnAsync(query);
-        var (like, sort) = (Uri.EscapeDataString(query.Like), Uri.EscapeDataString(query.Sort));
-        var question = $"clients?like={like}&sort={sort}&limit={query.Limit}";
-        var (answers, unasked) = await others.AskAsync(question, identities, PeerJson.Default.SessionsAnswer, stop);
-        var all = answers.SelectMany(each => each.Answer.Sessions, (each, session) => session with { Server = each.Server })
-            .Concat(own.Sessions).ToList();
         var (found, workers) = await recipes.FindAsync(identities);
         var says = found.Recipes
             .SelectMany(recipe => recipe.Members, (recipe, member) => (member.Session, What: Describe(recipe, member)))
             .Concat(workers.Select(worker => (Session: $"0x{worker.Session:x}", What: DescribeWorker(worker.Parent))))
             .ToLookup(each => each.Session, each => each.What);
+
+        // A path finds the sessions that have a part there.
+        var ids = says.Where(parts => query.Like is ['/', ..]
+            && parts.Any(part => part.Contains(query.Like, StringComparison.Ordinal)))
+            .Select(parts => parts.Key).Take(OtherServers.MaxSessions).ToList();
+        if (ids is not [])
+            query = query with { Like = "", Ids = [.. ids.Select(id => Convert.ToInt64(id, 16))] };
+        var own = await ReadOwnAsync(query);
+        var (like, sort) = (Uri.EscapeDataString(query.Like), Uri.EscapeDataString(query.Sort));
+        var chosen = ids is [] ? $"like={like}" : $"ids={string.Join(',', ids)}";
+        var question = $"clients?{chosen}&sort={sort}&limit={query.Limit}";
+        var (answers, unasked) = await others.AskAsync(question, identities, PeerJson.Default.SessionsAnswer, stop);
+        var all = answers.SelectMany(each => each.Answer.Sessions, (each, session) => session with { Server = each.Server })
+            .Concat(own.Sessions).ToList();
         var total = own.Total + answers.Sum(each => each.Answer.Total);
         return new SessionsAnswer(
             total, total > query.Limit, [.. First(all, query).Select(each => each with { Says = [.. says[each.Id].Distinct()] })], unasked);

@@ -24,6 +24,9 @@ internal sealed class SlicedWalk(DataTree tree, int top, long began)
 
     public DataTree Tree => tree;
 
+    /// <summary>Says whether to visit the children of a znode; null for all.</summary>
+    public Func<DataTree, int, bool>? Enters { get; init; }
+
     /// <summary>The znodes that the caller may not read. They and their subtrees are left out.</summary>
     public int Withheld { get; private set; }
 
@@ -35,7 +38,8 @@ internal sealed class SlicedWalk(DataTree tree, int top, long began)
     {
         for (; steps > 0 && _open.TryPeek(out var current); steps--)
         {
-            var child = IsOld(current.Node) ? NextChild(current.Node, current.FirstSeen) : 0;
+            var isEntered = IsOld(current.Node) && Enters?.Invoke(tree, current.Node) != false;
+            var child = isEntered ? NextChild(current.Node, current.FirstSeen) : 0;
             if (child == 0)
             {
                 Leave(visit);

@@ -84,14 +84,14 @@ internal sealed class TreeQuestions(ZnodeReader znodes) : IDisposable
         {
             if (found.Count <= limit && WorkSigns.ListedAt(tree, node, guard) is { } kind)
                 found.Add(new(PathOf(tree, node), kind));
-        });
+        }, (tree, node) => found.Count <= limit && !WorkSigns.HasItems(tree, node));
         return (found, withheld);
     }
 
     private static string PathOf(DataTree tree, int node) => Encoding.UTF8.GetString(tree.PathOf(node));
 
     // Returns the number of znodes that the caller may not read.
-    private async Task<int> WalkAsync(ApiRequest asked, Visitor visit)
+    private async Task<int> WalkAsync(ApiRequest asked, Visitor visit, Func<DataTree, int, bool>? enters = null)
     {
         await _walking.WaitAsync(asked.Left);
         try
@@ -99,7 +99,7 @@ internal sealed class TreeQuestions(ZnodeReader znodes) : IDisposable
             var walk = await znodes.AskAsync(about =>
             {
                 var (tree, top) = ZnodeReader.Find(about, asked.Path, Permissions.Read, asked.Identities);
-                return new SlicedWalk(tree, top, about.LastProcessed.Value);
+                return new SlicedWalk(tree, top, about.LastProcessed.Value) { Enters = enters };
             });
             while (await ContinueAsync(walk, asked, visit))
                 await Task.Delay(1, asked.Left);

@@ -1,7 +1,9 @@
+using System.Text;
 using Microsoft.AspNetCore.Http;
 using Quoll.Admin.Http;
 using Quoll.Admin.Shapes;
 using Quoll.Client;
+using Quoll.Core;
 using Quoll.Jobs;
 using Quoll.Protocol;
 using Quoll.Recipes;
@@ -16,6 +18,8 @@ internal sealed class WorkReader(ZnodeReader znodes, TreeQuestions tree)
 {
     /// <summary><see cref="TreeReads"/> reserves the memory of each list, or refuses it.</summary>
     private const int AllNames = int.MaxValue;
+
+    private const int BytesShown = 80;
 
     public async Task<WorkListAnswer> FindAsync(ApiRequest asked, int limit)
     {
@@ -56,11 +60,26 @@ internal sealed class WorkReader(ZnodeReader znodes, TreeQuestions tree)
         if (work.Queue is null)
             return work;
         work = work with { DeadLettersOf = await QueueRepairs.OwnerAsync(work.Path, znodes.ExistsAsync) };
-        if (work.Queue is not { Dead: > 0 })
-            return work;
-        var letters = new QueuePaths(work.Path).Dead;
-        var dead = await ReadAsync(asked, reads => QueueStatus.ReadAsync(reads, letters, AllNames));
-        return work with { DeadLetters = [.. dead.Letters.Select(Describe)] };
+        var (queue, letters) = (new QueuePaths(work.Path), new QueuePaths(new QueuePaths(work.Path).Dead));
+        var dead = work.Queue is { Dead: > 0 }
+            ? await ReadAsync(asked, reads => QueueStatus.ReadAsync(reads, letters.Root, AllNames))
+            : null;
+        return await znodes.AskAsync(about => work with
+        {
+            Items = [.. work.Items!.Select(item => WithData(about, queue, item, asked))],
+            Untried = [.. work.Untried!.Select(item => WithData(about, queue, item, asked))],
+            DeadLetters = dead?.Letters.Select(item => WithData(about, letters, Describe(item), asked)).ToList(),
+        });
+    }
+
+    private static QueueItemAnswer WithData(Introspection about, QueuePaths queue, QueueItemAnswer item, ApiRequest asked)
+    {
+        var node = about.Tree.Find(Encoding.UTF8.GetBytes(queue.Item(item.Name)));
+        if (node == 0 || !about.MayUse(node, Permissions.Read, asked.Identities))
+            return item;
+        var data = about.Tree.DataOf(node);
+        var start = Encoding.UTF8.GetString(data[..Math.Min(data.Length, BytesShown)]);
+        return item with { Since = about.Tree.StatOf(node).Ctime, Text = data.Length > BytesShown ? $"{start}…" : start };
     }
 
     private static ApiException NoWork(string path) => new(
@@ -85,7 +104,8 @@ internal sealed class WorkReader(ZnodeReader znodes, TreeQuestions tree)
         }
 
         var runs = JobRunList.Of(record).ConvertAll(Describe);
-        return answer with { Job = Describe(record, state.Copies, runs), Runs = runs };
+        var job = Describe(record, state.Copies, runs) with { Delay = state.Delay };
+        return answer with { Job = job, Runs = runs };
     }
 
     private static JobAnswer Describe(JobRecord record, int? instances, List<JobRunAnswer> runs)

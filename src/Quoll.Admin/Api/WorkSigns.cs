@@ -36,6 +36,11 @@ internal static class WorkSigns
             ? null
             : KindAt(tree, node, guard);
 
+    /// <summary>True for the parents of a queue's items, claims and records.</summary>
+    public static bool HasItems(DataTree tree, int node) => tree.NameOf(node) is var name
+        && (name.SequenceEqual("entries"u8) || name.SequenceEqual("taken"u8) || name.SequenceEqual("attempts"u8))
+        && IsQueue(tree, tree[node].Parent);
+
     private static bool IsQueue(DataTree tree, int node) =>
         tree.Child(node, "entries"u8) > 0 && tree.Child(node, "taken"u8) > 0;
 

@@ -52,7 +52,11 @@ internal sealed record AlertAnswer(string Name, string Text);
 /// </summary>
 internal sealed record JobAnswer(
     int? Instances, bool IsPaused, string Schedule, string TimeZone, long Next, long? LastSuccess, JobRunAnswer? Last,
-    int Recent, int RecentFailures);
+    int Recent, int RecentFailures)
+{
+    /// <summary>A sentence, if the run in progress holds up the next one.</summary>
+    public string? Delay { get; init; }
+}
 
 internal sealed record JobRunAnswer(
     long Due, int Attempt, string? By, long? Started, double? DurationMs, string Outcome, string? Detail,
@@ -63,7 +67,14 @@ internal sealed record QueueAnswer(
     int Count, int InWork, int Delayed, int Failing, int Dead, long? Oldest, bool IsPaused, bool IsIdle);
 
 internal sealed record QueueItemAnswer(
-    string Name, int Attempts, string? Consumer, long? InWorkSince, string? LastError, long? NextAttempt);
+    string Name, int Attempts, string? Consumer, long? InWorkSince, string? LastError, long? NextAttempt)
+{
+    /// <summary>The time at which the item was added, or set aside. Null if the caller may not read the item.</summary>
+    public long? Since { get; init; }
+
+    /// <summary>The beginning of the item's data, read as UTF-8.</summary>
+    public string? Text { get; init; }
+}
 
 /// <summary>Sets of partitions are ranges, as in <c>0-41,50</c>.</summary>
 internal sealed record PartitionsAnswer(

@@ -28,6 +28,8 @@ internal static class CronStatus
             Show(invocation, jobs);
             foreach (var alert in jobs.SelectMany(job => job.Reasons.Select(reason => $"{job.Path}: {reason.Text}")))
                 invocation.Console.Error(alert.ReplaceLineEndings(" "));
+            foreach (var job in jobs.Where(job => job is { Delay: not null, Alerts: [] }))
+                invocation.Console.Note($"{job.Path}: {job.Delay}");
             found += jobs.Length;
             troubled += jobs.Count(job => job.Alerts.Count > 0);
         }

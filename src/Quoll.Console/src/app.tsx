@@ -6,6 +6,7 @@ import { whyStale } from './ensemble';
 import { firstSight } from './firstSight';
 import { joinHistory, remember, type Sample } from './history';
 import { areKeysOn, isTyping } from './keys';
+import { mayLeave } from './leaving';
 import { Palette } from './palette';
 import { ChangesPage } from './pages/changes';
 import { LoadPage } from './pages/load';
@@ -27,7 +28,7 @@ const OFTEN = 2000,
 function usePlace(): Place {
   const [place, set] = useState(placeOf(location.hash));
   useEffect(() => {
-    const move = () => set(placeOf(location.hash));
+    const move = ({ oldURL }: HashChangeEvent) => (mayLeave() ? set(placeOf(location.hash)) : history.pushState(null, '', oldURL));
     addEventListener('hashchange', move);
     return () => removeEventListener('hashchange', move);
   }, []);

@@ -41,7 +41,8 @@ export function ThenAndNow({ below, since, only, answer, isReadOnly, renew, unde
   };
   const isDeleted = data?.znodes.some(znode => znode.path === below && znode.kind === 'deleted'),
     undo = isDeleted ? undelete : undefined,
-    canRestore = data && data.total > data.znodes.filter(znode => znode.ephemeral).length;
+    total = data ? data.total - data.znodes.filter(isAsBefore).length : 0,
+    canRestore = data && total > data.znodes.filter(znode => znode.ephemeral && !isAsBefore(znode)).length;
   return (
     <aside class="comparison" aria-label="Difference" tabIndex={-1} ref={panel}>
       <div class="head">
@@ -51,11 +52,7 @@ export function ThenAndNow({ below, since, only, answer, isReadOnly, renew, unde
           </h2>
           {data && (
             <p>
-              {data.total
-                ? `Changes to ${plural(data.total, 'znode')}.`
-                : data.withheld
-                  ? ''
-                  : 'There are no differences.'}
+              {total ? `Changes to ${plural(total, 'znode')}.` : data.withheld ? '' : 'There are no differences.'}
               {data.withheld > 0 && ` Not shown: ${plural(data.withheld, 'znode')} that you are not allowed to list.`}
               {data.total > data.znodes.length && ` Showing the ${count(data.znodes.length)} most recent.`}
             </p>
@@ -93,20 +90,30 @@ export function ThenAndNow({ below, since, only, answer, isReadOnly, renew, unde
             </span>
             <span class="third">
               {znode.ephemeral && 'ephemeral, '}
-              {znode.kind}
+              {isAsBefore(znode) ? 'as before' : znode.kind}
             </span>
-            {znode.kind !== 'created' && !znode.ephemeral && !undo && (
+            {znode.kind !== 'created' && !znode.ephemeral && !undo && !isAsBefore(znode) && (
               <button class="link" onClick={() => restore({ path: znode.path, alone: true })}>
                 Restore…
               </button>
             )}
           </header>
           <Data of={znode} />
+          {znode.aclBefore && (
+            <DifferenceView
+              before={[`ACL ${znode.aclBefore}`]}
+              after={[`ACL ${znode.aclAfter}${znode.aclAfter === znode.aclBefore ? ' (another password)' : ''}`]}
+            />
+          )}
         </section>
       ))}
     </aside>
   );
 }
+
+/** The znode was changed, and changed back. */
+const isAsBefore = ({ kind, before, after, hidden, aclBefore }: ZnodeDifference) =>
+  kind === 'changed' && !hidden && !aclBefore && (before ?? '') === (after ?? '');
 
 function Data({ of: { kind, before, after, hidden } }: { of: ZnodeDifference }) {
   if (hidden) return <p class="second">Its data is not shown. Reason: {hidden}</p>;

@@ -119,6 +119,9 @@ export function Tree({ path: shown, renewed }: { path: string; renewed: number }
     if (step) {
       event.preventDefault();
       let next = Math.max(0, Math.min(rows.length - 1, at + step));
+      // A page of steps ends where more children can be loaded.
+      const end = event.key === 'PageDown' ? rows.findIndex((one, i) => i > at && i < next && one.kind === 'more') : -1;
+      if (end >= 0) next = end;
       if (rows[next]!.kind === 'more') need(rows[next]!.path, true);
       while (next > 0 && rows[next]!.kind !== 'znode') next--;
       go(rows[next]!.path);
@@ -212,7 +215,7 @@ function Item({ row, i, isChosen, open, turn, next }: ItemProps) {
       <span class="twig" />
       {row.kind === 'more' && (
         <>
-          <span class="link">Load {PAGE} more</span>
+          <span class="link">Load {Math.min(PAGE, Number(row.text))} more</span>
           <span class="count">of {count(Number(row.text))}</span>
         </>
       )}

@@ -1,5 +1,5 @@
-import type { Alert, Job, Queue, Work } from './answers';
-import { clock, count, plural } from './words';
+import type { Alert, Job, JobRun, Queue, Work } from './answers';
+import { clock, count, exact, plural, time } from './words';
 
 // What the page says about jobs, queues and partition groups. The server decides their alerts.
 
@@ -20,19 +20,32 @@ const wordOf = ({ name }: Alert) => WORDS[name] ?? name;
 
 export const IDLE = 'No item is in work. Is a consumer running?';
 
-export function titleOf({ kind, alerts, queue, deadLettersOf }: Work) {
+export function titleOf({ kind, alerts, job, queue, deadLettersOf }: Work) {
   if (deadLettersOf) return `These are the dead letters of ${deadLettersOf}`;
   if (alerts.length) return `The ${KINDS[kind].noun} needs attention`;
+  if (job?.delay) return 'A long run holds up the job';
   return queue?.isIdle ? 'The queue needs a consumer' : KINDS[kind].well;
 }
 
-/** A queue without a consumer gets its alert only after ten minutes. */
-export const concernsOf = ({ alerts, queue }: Work) => [
-  ...alerts.map(({ text }) => text),
-  ...(queue?.isIdle ? [IDLE] : []),
-];
+/** The server writes its times in UTC. Those in an error of the user's program stay as they are. */
+export const inLocalTime = (text: string) =>
+  text.replace(/(?<=(?:run for|since|passed at) )\d{4}-\d\d-\d\d \d\d:\d\d:\d\dZ/g, utc =>
+    clock(Date.parse(utc.replace(' ', 'T'))),
+  );
+
+/** A queue without a consumer gets its alert only after ten minutes, and so does a job whose run hangs. */
+export const concernsOf = ({ alerts, job, queue }: Work) =>
+  [...alerts.map(({ text }) => text), job?.delay ?? '', queue?.isIdle ? IDLE : ''].filter(Boolean).map(inLocalTime);
 
 export const needsAttention = (work: Work) => concernsOf(work).length > 0;
+
+/** Somebody has chosen a pause, so any other concern comes before it. */
+const urgencyOf = (work: Work) =>
+  concernsOf({ ...work, alerts: work.alerts.filter(({ name }) => name !== 'paused') }).length
+    ? 2
+    : +needsAttention(work);
+
+export const byUrgency = (all: Work[]) => all.toSorted((a, b) => urgencyOf(b) - urgencyOf(a));
 
 /** Such as "2 jobs and 1 queue". */
 export const tallyOf = (all: Work[]) =>
@@ -51,26 +64,36 @@ export function workSummaryOf(all: Work[]) {
 }
 
 /** A job without an instance keeps its next time, which soon lies in the past. */
-export const nextOf = ({ next, isPaused, instances }: Job, now: number) =>
-  isPaused ? 'none during the pause' : instances === 0 ? 'none until an instance starts' : clock(next, now);
+export const nextOf = ({ next, isPaused, instances, delay }: Job, now: number) =>
+  isPaused
+    ? 'none during the pause'
+    : instances === 0
+      ? 'none until an instance starts'
+      : delay
+        ? 'after this run'
+        : clock(next, now);
+
+export const outcomeOf = ({ outcome, started }: JobRun, now: number) =>
+  outcome === 'running' && started ? `running for ${exact(now - started)}` : outcome;
 
 export const failuresOf = ({ recent, recentFailures }: Job) =>
   recentFailures && recent > 1 ? `${recentFailures} of the last ${recent} runs did not succeed.` : '';
 
 function runsOf(job: Job, now: number) {
-  const past = job.last ? `Last run ${clock(job.last.due, now)}, ${job.last.outcome}.` : 'No run yet.';
-  return job.isPaused || job.instances === 0 ? past : `${past} Next ${clock(job.next, now)}.`;
+  const past = job.last ? `Last run ${clock(job.last.due, now)}, ${outcomeOf(job.last, now)}.` : 'No run yet.';
+  return job.isPaused || job.instances === 0 ? past : `${past} Next ${nextOf(job, now)}.`;
 }
 
-const itemsOf = ({ inWork, delayed, failing, dead }: Queue) =>
-  `${count(inWork)} in work, ${count(delayed)} delayed, ${count(failing)} failing, ${count(dead)} dead`;
+const itemsOf = ({ inWork, delayed, failing, dead, oldest }: Queue, now: number) =>
+  `${count(inWork)} in work, ${count(delayed)} delayed, ${count(failing)} failing, ${count(dead)} dead` +
+  (oldest ? `, longest wait ${time(now - oldest)}` : '');
 
 /** One row of the list. */
 export function rowOf({ alerts, job, queue, partitions }: Work, now: number) {
   const [size, more] = job
     ? [job.instances === null ? 'instances hidden' : plural(job.instances, 'instance'), runsOf(job, now)]
     : queue
-      ? [plural(queue.count, 'item'), itemsOf(queue)]
+      ? [plural(queue.count, 'item'), itemsOf(queue, now)]
       : partitions
         ? [plural(partitions.members, 'member'), plural(partitions.count, 'partition')]
         : ['', ''];

@@ -1,7 +1,7 @@
 import type { SignIn, Writing } from './answers';
 import { useEffect, useState } from 'preact/hooks';
 import { hasToken, onNewToken, Refusal, send, serverNow, setToken } from './api';
-import { dropAllDrafts } from './write/drafts';
+import { dropAllDrafts, hasChangedDraft } from './write/drafts';
 
 // Who uses this page, and until when it may change things. Reading is the default; the switch is deliberate and ends by itself.
 
@@ -58,6 +58,7 @@ export async function signIn(name: string | null, password: string) {
 }
 
 export function signOut() {
+  if (hasChangedDraft() && !confirm('Sign out, and discard your unsaved edits?')) return;
   send('DELETE', 'sign-in').catch(() => {
     /* The server forgets the token by itself. */
   });

@@ -11,6 +11,9 @@ export const [address, password] = process.argv.slice(2) as [string, string];
 const browser = await launch();
 export let page: Page | undefined;
 
+/** The browser's own questions, such as whether to discard typed text. */
+export const questions = { areAccepted: true, asked: [] as string[] };
+
 export async function api<T>(method: string, question: string, body?: object | string): Promise<T> {
   const answer = await fetch(`${address}/api/v1/${question}`, {
     method,
@@ -55,6 +58,10 @@ export async function open(view: string, width = 1280, prepare?: (page: Page) =>
   page.setDefaultTimeout(Number(process.env.TIMEOUT ?? 60_000));
   page.on('pageerror', error => {
     throw error;
+  });
+  page.on('dialog', question => {
+    questions.asked.push(question.message());
+    return questions.areAccepted ? question.accept() : question.dismiss();
   });
   await prepare?.(page);
   await page.goto(`${address}/#/${view}`);

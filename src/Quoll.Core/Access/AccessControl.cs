@@ -246,7 +246,7 @@ internal sealed class AccessControl(PeerOptions options)
         _ => grants.To(identity.Scheme, identity.Name),
     };
 
-    private bool IsKnown(string scheme) => scheme switch
+    public bool IsKnown(string scheme) => scheme switch
     {
         Ip => true,
         Digest => options.DigestAuthenticationEnabled,

@@ -61,6 +61,8 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
         roles.UpdateRole();
     }
 
+    public IEnumerable<long> ElectionPeers => roles.Ensemble.ElectionPeers;
+
     public void OnReachable(long server, bool reachable)
     {
         if (!reachable)

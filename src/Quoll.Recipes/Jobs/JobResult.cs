@@ -13,8 +13,8 @@ internal delegate Task<JobResult> JobWork(JobRun run, LockHandle leadership, Can
 internal sealed record JobResult(JobOutcome Outcome, string? Detail)
 {
     public static readonly JobResult Succeeded = new(JobOutcome.Succeeded, null);
-    public static readonly JobResult Stopped = new(JobOutcome.Interrupted, "its copy was stopped");
-    public static readonly JobResult LockLost = new(JobOutcome.Interrupted, "its copy crashed or lost the lock");
+    public static readonly JobResult Stopped = new(JobOutcome.Interrupted, "its instance was stopped");
+    public static readonly JobResult LockLost = new(JobOutcome.Interrupted, "its instance crashed or lost the lock");
 
     /// <summary>The outcome as the record spells it.</summary>
     public static string NameOf(JobOutcome outcome) => outcome.ToString().ToLowerInvariant();

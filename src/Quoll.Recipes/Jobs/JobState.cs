@@ -34,6 +34,15 @@ internal sealed record JobState(DateTimeOffset Now)
     /// <summary>The stat of the record's znode.</summary>
     public Stat Stat { get; private init; }
 
+    /// <summary>
+    /// A sentence, if the run in progress holds up the next one. It is no alert, because sound runs may overlap a time.
+    /// </summary>
+    public string? Delay =>
+        Record is { IsPaused: false, Last: { Outcome: JobOutcome.Running, Started: { } started } } && Record.Next < Now
+            ? $"A run has been in progress for {(long)(Now - started).TotalSeconds} s, so the run for {Record.Next:u} "
+                + "waits. Of the times that pass meanwhile, only the latest gets a run."
+            : null;
+
     public static async Task<JobState> ReadAsync(IZnodeReads reads, string path)
     {
         var job = path.TrimEnd('/');

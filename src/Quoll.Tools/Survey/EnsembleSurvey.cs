@@ -14,6 +14,9 @@ namespace Quoll.Tools.Survey;
 internal sealed class EnsembleSurvey(
     EnsembleConfig ensemble, Func<Member, MemberRoute> routeTo, Func<SurveyedServer, Task<SurveyedServer>> identify)
 {
+    /// <summary>The voters to which the follower that asks has no connection for elections.</summary>
+    public IReadOnlyCollection<long> Unlinked { get; init; } = [];
+
     /// <summary>Asks the members that are not among these servers.</summary>
     public async Task<EnsembleState> CompleteAsync(IEnumerable<SurveyedServer> given, CancellationToken stop)
     {
@@ -73,7 +76,8 @@ internal sealed class EnsembleSurvey(
 
         return (server.Id ?? member.Id) == member.Id
             ? server with { Id = member.Id }
-            : Unknown(member, $"server {server.Id} answers at {address} instead");
+            : Unknown(member, $"server {server.Id} answers at {address} instead"
+                + (route.Addresses.IsGuess(member) ? ", so add the client address to its server.N entry" : ""));
     }
 
     // Two servers of a machine cannot have the same port for followers. Their own lines may say 0.0.0.0.
@@ -91,6 +95,8 @@ internal sealed class EnsembleSurvey(
         if (server.Id is not { } id)
             return server;
         var isGuess = !server.IsNamed && routeTo(ensemble.Members[id]).Addresses.IsGuess(ensemble.Members[id]);
+        if (leader is null && Unlinked.Contains(id) && (isGuess || !server.IsAsked))
+            return server with { IsAsked = true, Why = "it may be down, since its election port is not connected" };
         if (leader is null)
             return isGuess ? server with { IsAsked = false } : server;
         var (votes, isInSync) = (ensemble.Voters.Contains(id), leader.Learners.Contains(id));

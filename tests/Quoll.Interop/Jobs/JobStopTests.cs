@@ -75,7 +75,7 @@ public sealed class JobStopTests
 
         Assert.True(clock.Elapsed > TimeSpan.FromSeconds(14), $"after {clock.Elapsed}");
         await copy.FinishAsync();
-        Assert.Equal("its copy was stopped", (string?)(await scene.UntilOutcomeAsync("interrupted"))["detail"]);
+        Assert.Equal("its instance was stopped", (string?)(await scene.UntilOutcomeAsync("interrupted"))["detail"]);
         Assert.False(Directory.Exists($"/proc/{child}"));
     }
 

@@ -54,8 +54,8 @@ public sealed class JobRunListTests
             [
                 "02-05 #3 c 02:30:25.000 7 succeeded",
                 "02-05 #2 b 02:30:15.000 0 failed exit code 3",
-                "02-05 #1 a 02:30:00.000  interrupted its copy was stopped",
-                "02-04 #0 a   missed no copy could start it in time",
+                "02-05 #1 a 02:30:00.000  interrupted its instance was stopped",
+                "02-04 #0 a   missed no instance could start it in time",
             ],
             (await scene.Control.GetRunsAsync()).Select(Describe));
     }

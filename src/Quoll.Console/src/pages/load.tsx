@@ -141,7 +141,7 @@ function GroupName({ load, by, name }: { load: Load; by: Grouping; name: string 
   if (by === 'Path') return <Where path={name} />;
   if (by !== 'Session') return <>{name}</>;
   const row = load.rows.find(row => row.session === name);
-  return row ? <SessionLink id={name} client={row.client} /> : <>past connections, combined</>;
+  return name && row ? <SessionLink id={name} client={row.client} /> : <>past connections, combined</>;
 }
 
 const Groups = ({ load, by }: { load: Load; by: Grouping }) => (

@@ -23,7 +23,7 @@ import { addressOf, below, encodePath, parentOf } from '../route';
 import { useAnswer, type Answer } from '../useAnswer';
 import { useChanges } from '../useChanges';
 import { count, exact, host, shortNames, time } from '../words';
-import { needsAttention, workSummaryOf } from '../work';
+import { byUrgency, needsAttention, workSummaryOf } from '../work';
 import { WorkDetail } from '../work/detail';
 import { Unlisted, useWorkList, WorkItems } from '../work/list';
 import { ChangeQueue, ChangeQueueByCommand, type QueueAction } from '../write/queue';
@@ -49,7 +49,8 @@ export function RecipesPage({ path, servers, isReadOnly }: { path: string; serve
   first.current = path || !isKnown ? undefined : (first.current ?? firstOf(listed, work));
   const shown = path || first.current,
     recipe = all.find(one => one.path === shown),
-    status = useAnswer<Work>(shown ? `work${encodePath(shown)}` : null, 3000);
+    mayBeWork = !recipe || work.some(one => one.path === shown),
+    status = useAnswer<Work>(shown && mayBeWork ? `work${encodePath(shown)}` : null, 3000);
   const { act, take, dialogs } = useDialogs(
     path,
     isReadOnly,
@@ -127,7 +128,7 @@ function useDialogs(path: string, isReadOnly: boolean, changed: () => void, take
 /** The path that is shown if the address names none: a stuck lock, else an alert, else the longest line. */
 function firstOf(recipes: Recipe[], work: Work[]) {
   const urgent = mostUrgent(recipes);
-  return (urgent?.blocker ? urgent : (work.find(needsAttention) ?? urgent ?? work[0]))?.path;
+  return (urgent?.blocker ? urgent : (byUrgency(work).find(needsAttention) ?? urgent ?? work[0]))?.path;
 }
 
 function WorkTrouble({ answer }: { answer: Answer<WorkList> }) {

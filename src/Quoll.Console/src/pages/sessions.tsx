@@ -6,7 +6,7 @@ import { addressOf } from '../route';
 import { Says } from '../says';
 import { useAnswer } from '../useAnswer';
 import { count, few, host, plural, shortNames, time } from '../words';
-import { EndSession, EndSessionByCommand } from '../write/endSession';
+import { EndSession, EndSessionByCommand, type KnownSession } from '../write/endSession';
 import { whenWriting } from '../writing';
 
 const PAUSE = 250;
@@ -54,8 +54,8 @@ export function SessionsPage({ id, servers, isStale, isReadOnly }: Props) {
   const hasUsers = sessions.some(session => session.user);
   const title = data && !isStale ? titleOf(data, like, soon.length) : 'Sessions';
   // The page owns the dialog, because a refresh can remove the session before the server has answered.
-  const [ending, setEnding] = useState<Session | null>(null),
-    end = (session: Session) => (isReadOnly ? setEnding(session) : whenWriting(() => setEnding(session))),
+  const [ending, setEnding] = useState<KnownSession | null>(null),
+    end = (session: KnownSession) => (isReadOnly ? setEnding(session) : whenWriting(() => setEnding(session))),
     Dialog = isReadOnly ? EndSessionByCommand : EndSession;
   useLayoutEffect(() => setEnding(null), [id]);
   return (
@@ -71,7 +71,7 @@ export function SessionsPage({ id, servers, isStale, isReadOnly }: Props) {
           {(data || like) && (
             <input
               type="search"
-              placeholder="Address or session"
+              placeholder="Address, session or /path"
               aria-label="Search sessions"
               value={typed}
               onInput={event => type(event.currentTarget.value)}
@@ -115,7 +115,7 @@ export function SessionsPage({ id, servers, isStale, isReadOnly }: Props) {
       </div>
       {id && data && (
         <aside aria-label="Chosen session">
-          {chosen ? <Chosen key={id} session={chosen} end={() => end(chosen)} /> : <Missing id={id} />}
+          {chosen ? <Chosen key={id} session={chosen} end={() => end(chosen)} /> : <Missing id={id} end={() => end({ id })} />}
         </aside>
       )}
       {ending && <Dialog session={ending} close={() => setEnding(null)} ended={() => answer.again()} />}
@@ -132,7 +132,7 @@ function titleOf({ total, unasked, more, sessions }: Sessions, like: string, soo
 }
 
 function whyEmpty({ unasked }: Sessions, like: string, isStale: boolean) {
-  if (like) return 'No session’s address or id contains that text.';
+  if (like) return 'No session’s address, id or role contains that text.';
   const none = unasked.length ? 'No client is connected to the servers that answered.' : 'No client is connected.';
   return isStale ? `${none} Sessions do not expire while there is no quorum.` : none;
 }
@@ -233,26 +233,26 @@ function Chosen({ session, end }: { session: Session; end: () => void }) {
           </ul>
         </section>
       )}
-      <div class="tools">
-        <button class="button" onClick={end}>
-          End this session…
-        </button>
-        <a class="link" href={addressOf('sessions')}>
-          Close
-        </a>
-      </div>
+      <Tools end={end} />
     </>
   );
 }
 
-const Missing = ({ id }: { id: string }) => (
+const Missing = ({ id, end }: { id: string; end: () => void }) => (
   <>
     <code class="third">{id}</code>
     <p>This session has ended, has lost its connection, or is connected to a server that this console cannot query.</p>
-    <p>
-      <a class="link" href={addressOf('sessions')}>
-        Close
-      </a>
-    </p>
+    <Tools end={end} />
   </>
+);
+
+const Tools = ({ end }: { end: () => void }) => (
+  <div class="tools">
+    <button class="button" onClick={end}>
+      End this session…
+    </button>
+    <a class="link" href={addressOf('sessions')}>
+      Close
+    </a>
+  </div>
 );

@@ -1,7 +1,7 @@
 import { useIsSeen } from '../firstSight';
 import { addressOf } from '../route';
 import { clock } from '../words';
-import { concernsOf, needsAttention, workSummaryOf } from '../work';
+import { byUrgency, concernsOf, needsAttention, workSummaryOf } from '../work';
 import { Unlisted, useWorkList } from './list';
 
 // The overview may stay open all day.
@@ -11,7 +11,7 @@ const MAX_ROWS = 5;
 /** The jobs, queues and partition groups that need attention, for the overview. */
 export function WorkAttention() {
   const { data, error, at } = useWorkList(EVERY, useIsSeen()),
-    troubled = data?.work.filter(needsAttention) ?? [];
+    troubled = byUrgency(data?.work ?? []).filter(needsAttention);
   return (
     <section class="attention" aria-label="Jobs, queues and partition groups">
       {error ? (

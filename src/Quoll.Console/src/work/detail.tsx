@@ -1,14 +1,14 @@
 import type { Work } from '../answers';
 import { ZnodeLink } from '../parts';
 import { addressOf } from '../route';
-import { titleOf } from '../work';
+import { concernsOf, needsAttention, titleOf } from '../work';
 import type { QueueAction } from '../write/queue';
 import { JobStatus } from './job';
 import { PartitionStatus } from './partitions';
 import { QueueStatus } from './queue';
 
 export function WorkDetail({ work, act }: { work: Work; act: (action: QueueAction) => void }) {
-  const { path, alerts, job, queue, partitions, deadLettersOf } = work;
+  const { path, job, queue, partitions, deadLettersOf } = work;
   if (deadLettersOf)
     return (
       <h2 class="answer">
@@ -27,9 +27,9 @@ export function WorkDetail({ work, act }: { work: Work; act: (action: QueueActio
           </a>
           <ZnodeLink path={path} />
         </p>
-        <h2 class={alerts.length ? 'answer warn' : 'answer'}>{titleOf(work)}</h2>
-        {alerts.map(({ name, text }) => (
-          <p key={name} class="second alert">
+        <h2 class={needsAttention(work) ? 'answer warn' : 'answer'}>{titleOf(work)}</h2>
+        {concernsOf(work).map(text => (
+          <p key={text} class="second alert">
             {text}
           </p>
         ))}

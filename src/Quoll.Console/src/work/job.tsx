@@ -5,7 +5,7 @@ import { addressOf, below } from '../route';
 import { quoted } from '../undo';
 import { useAnswer } from '../useAnswer';
 import { clock } from '../words';
-import { failuresOf, nextOf } from '../work';
+import { failuresOf, nextOf, outcomeOf } from '../work';
 import { JobRuns } from './runs';
 
 export function JobStatus({ path, job, runs }: { path: string; job: Job; runs: JobRun[] }) {
@@ -20,7 +20,7 @@ export function JobStatus({ path, job, runs }: { path: string; job: Job; runs: J
     <>
       <Facts
         of={[
-          ['Last run', last ? `${clock(last.due, now)}, ${last.outcome}` : 'none yet'],
+          ['Last run', last ? `${clock(last.due, now)}, ${outcomeOf(last, now)}` : 'none yet'],
           ['Last success', lastSuccess ? clock(lastSuccess, now) : 'none yet'],
           ['Failures', failures !== '' && <span class="warn">{failures}</span>],
           ['Next run', nextOf(job, now)],

@@ -4,7 +4,7 @@ import { serverNow } from '../api';
 import { addressOf } from '../route';
 import { useAnswer } from '../useAnswer';
 import { count, plural } from '../words';
-import { KINDS, needsAttention, rowOf } from '../work';
+import { byUrgency, KINDS, needsAttention, rowOf } from '../work';
 
 /** The server walks the whole tree for this list, so the page rests ten times as long as it has waited. */
 export function useWorkList(every: number, isWanted = true) {
@@ -32,7 +32,7 @@ export const Unlisted = ({ list: { more, withheld, work } }: { list: WorkList })
 /** Those that need attention come first. */
 export function WorkItems({ all, chosen }: { all: Work[]; chosen: string | undefined }) {
   return Object.entries(KINDS).map(([kind, { title }]) => {
-    const here = all.filter(work => work.kind === kind).toSorted((a, b) => +needsAttention(b) - +needsAttention(a));
+    const here = byUrgency(all.filter(work => work.kind === kind));
     return (
       here.length > 0 && (
         <section key={kind}>
@@ -48,7 +48,7 @@ export function WorkItems({ all, chosen }: { all: Work[]; chosen: string | undef
 
 function Item({ work, isChosen }: { work: Work; isChosen: boolean }) {
   const { state, more, warning } = rowOf(work, serverNow()),
-    isTroubled = work.alerts.length > 0;
+    isTroubled = needsAttention(work);
   return (
     <a
       class={isTroubled ? 'item troubled' : 'item'}

@@ -2,7 +2,6 @@ import type { Queue, QueueItem, Work } from '../answers';
 import { serverNow } from '../api';
 import { Figures, ZnodeLink } from '../parts';
 import { clock, count, orDash, plural, time } from '../words';
-import { IDLE } from '../work';
 import type { QueueAction } from '../write/queue';
 
 type Act = (action: QueueAction) => void;
@@ -14,7 +13,6 @@ export function QueueStatus({ work, queue, act }: { work: Work; queue: Queue; ac
     tried = queue.inWork + queue.failing;
   return (
     <>
-      {queue.isIdle && <p class="warn">{IDLE}</p>}
       <Figures
         of={[
           ['Items', count(queue.count)],
@@ -71,17 +69,28 @@ function Items({ kind, path, items, total, act }: ItemsProps) {
               <code>{item.name}</code>
             </ZnodeLink>
             <span class="tools">
-              {(kind === 'tried' || kind === 'dead') && (
-                <button class="link" onClick={() => act({ path, action: 'retry', item: `${parent}/${item.name}` })}>
+              {(kind === 'tried' || kind === 'dead' || item.attempts > 0) && (
+                <button
+                  class="link"
+                  onClick={() =>
+                    act({ path, action: 'retry', item: `${parent}/${item.name}`, about: aboutOf(item, kind) })
+                  }
+                >
                   Retry…
                 </button>
               )}
-              <button class="link" onClick={() => act({ path, action: 'drop', item: `${parent}/${item.name}` })}>
+              <button
+                class="link"
+                onClick={() =>
+                  act({ path, action: 'drop', item: `${parent}/${item.name}`, about: aboutOf(item, kind) })
+                }
+              >
                 Drop…
               </button>
             </span>
+            <p class="second">{aboutOf(item, kind)}</p>
             {kind !== 'waiting' && <p class="second">{stateOf(item, kind)}</p>}
-            {item.lastError && <p class="warn">{item.lastError}</p>}
+            {item.lastError && <p class={kind === 'delayed' ? 'second' : 'warn'}>{item.lastError}</p>}
           </li>
         ))}
       </ul>
@@ -90,10 +99,15 @@ function Items({ kind, path, items, total, act }: ItemsProps) {
   );
 }
 
+const aboutOf = ({ since, text }: QueueItem, kind: Kind) =>
+  since
+    ? `${kind === 'dead' ? 'Set aside' : 'Added'} ${time(serverNow() - since)} ago: ${text ? `“${text}”` : 'no data'}`
+    : '';
+
 function stateOf({ attempts, consumer, inWorkSince, nextAttempt }: QueueItem, kind: Kind) {
   const now = serverNow(),
     by = consumer || 'an unnamed consumer';
-  if (kind === 'delayed') return `Due at ${clock(nextAttempt!, now)}.`;
+  if (kind === 'delayed' && !attempts) return `Due at ${clock(nextAttempt!, now)}.`;
   if (inWorkSince !== null)
     return `${attempts ? `Attempt ${count(attempts)}, in` : 'In'} work by ${by} for ${time(now - inWorkSince)}.`;
   if (kind === 'dead' && !attempts) return 'Its attempts are unknown.';

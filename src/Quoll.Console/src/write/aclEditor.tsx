@@ -90,6 +90,8 @@ export function AclEditor({ acl }: { acl: EditedAcl }) {
     const permissions = [...ALL].filter(one => entry.permissions.includes(one) !== (one === letter)).join('');
     set(entries.map(one => (one === entry ? { ...entry, permissions } : one)));
   };
+  const users = planned.filter(entry => entry.scheme === 'digest').map(whoOf),
+    twice = users.find((user, i) => users.indexOf(user) < i);
   const isOpen = planned.some(entry => entry.scheme === 'world' && entry.permissions.includes('r'));
   return (
     <div class="acl">
@@ -115,6 +117,7 @@ export function AclEditor({ acl }: { acl: EditedAcl }) {
         </p>
       )}
       {pending && <p class="second">{whoOf(pending)} will be added, and may only read. To choose other permissions, press Add.</p>}
+      {twice && <p class="warn">{twice} has several passwords here, and each one works. Remove the entry of the old one.</p>}
       {isOpen && planned.length > 1 && <p class="warn">Anyone can still read this znode, without a password.</p>}
       {planned.length > 0 && !planned.some(entry => entry.permissions.includes('a')) && (
         <p class="warn">No entry has the admin permission, so only the superuser can change this ACL later.</p>
@@ -175,16 +178,22 @@ export function ChangeAcl({ znode, close, saved }: { znode: Znode; close: () => 
     const body = { acl: await acl.complete(), version: read.aversion, czxid: read.czxid };
     if (!body.acl) return false;
     try {
-      saved(await change<Znode | Made>('PUT', `acls${encodePath(znode.path)}`, body));
+      return await change<Znode | Made>('PUT', `acls${encodePath(znode.path)}`, body);
     } catch (refusal) {
       // The user sees the ACL of the other, and can send this one all the same.
       if ((refusal as Refusal).znode) setRead((refusal as Refusal).znode!);
       throw refusal;
     }
-    return true;
   };
   return (
-    <Ask title={`ACL of ${znode.path}`} action="Change the ACL" isReady={acl.isReady} submit={submit} close={close}>
+    <Ask
+      title={`ACL of ${znode.path}`}
+      action={read === znode ? 'Change the ACL' : 'Overwrite the present ACL'}
+      isReady={acl.isReady}
+      submit={submit}
+      done={saved}
+      close={close}
+    >
       <AclEditor acl={acl} />
       {read !== znode && <p class="second">The ACL is now: {describeAcl(read.acl)}.</p>}
     </Ask>

@@ -50,11 +50,17 @@ export function CreateZnode({ parent, close, created }: { parent: Znode; close: 
     });
     if (isOpen(entries) && 'acl' in made && !isOpen(made.acl))
       throw new Refusal('changed', `${made.path} was created, but with a closed ACL: the setting inheritAcls replaces an open one.`);
-    created(made);
-    return true;
+    return made;
   };
   return (
-    <Ask title={`New znode below ${parent.path}`} action="Create" isReady={name !== '' && acl.isReady} submit={submit} close={close}>
+    <Ask
+      title={`New znode below ${parent.path}`}
+      action="Create"
+      isReady={name !== '' && acl.isReady}
+      submit={submit}
+      done={created}
+      close={close}
+    >
       <label class="field">
         Name
         <input

@@ -16,7 +16,8 @@ export function DeleteZnode({ znode: { path, czxid }, close, deleted }: { znode:
       action={plan ? `Delete ${plural(plan.znodes, 'znode')}` : 'Delete'}
       isHarmful
       isReady={plan !== null && typed === name}
-      submit={() => remove().then(deleted)}
+      submit={remove}
+      done={deleted}
       close={close}
     >
       <PlanText plan={plan} trouble={trouble} />

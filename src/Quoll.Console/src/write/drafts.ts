@@ -38,7 +38,9 @@ export const dropAllDrafts = () => drafts.clear();
 
 export const isChanged = ({ file, text, before }: Draft) => file !== null || text !== (before ?? '');
 
+export const hasChangedDraft = () => [...drafts.values()].some(isChanged);
+
 // The browser asks before it closes a page on which something was typed.
 addEventListener('beforeunload', event => {
-  if ([...drafts.values()].some(isChanged)) event.preventDefault();
+  if (hasChangedDraft()) event.preventDefault();
 });

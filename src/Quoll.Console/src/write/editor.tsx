@@ -3,8 +3,9 @@ import type { Made, Znode } from '../answers';
 import { ask, type Refusal } from '../api';
 import { textOf } from '../data';
 import { merge } from '../difference';
-import { WhyNot } from '../dialog';
+import { UnderWay, WhyNot } from '../dialog';
 import { dataOf, isBroken, linesOf, toBase64, toSave } from '../editing';
+import { DISCARD, useLeaving } from '../leaving';
 import { encodePath } from '../route';
 import { size } from '../words';
 import { change, useUser } from '../writing';
@@ -26,20 +27,24 @@ export function Editor({ path, isNew, close, saved }: Props) {
     [refusal, refuse] = useState<Refusal | null>(null),
     [isBusy, busy] = useState(false),
     box = useRef<HTMLDivElement>(null),
-    takesFocus = useRef(isNew);
+    takesFocus = useRef(isNew),
+    isShown = useLeaving(isBusy);
   // The keys go on in what has just appeared.
   useEffect(() => {
     const to = box.current!.querySelector<HTMLElement>('textarea') ?? box.current!.querySelector<HTMLElement>('footer :is(input, button)');
-    if (takesFocus.current) to?.focus();
+    if (takesFocus.current) to?.focus({ preventScroll: draft.step === 'conflict' });
+    if (draft.step === 'conflict') box.current!.querySelector('header')!.scrollIntoView({ block: 'nearest' });
     takesFocus.current = true;
   }, [draft.step]);
   const set = (change: Partial<Draft>) => {
     const next = { ...draft, ...change };
-    keepDraft(next);
+    // The user may have left during a save, and typed in another editor since.
+    if (isShown() || draftOf(path) === draft) keepDraft(next);
     setDraft(next);
     refuse(null);
   };
   const leave = () => {
+    if (isChanged(draft) && !confirm(DISCARD)) return;
     dropDraft(path);
     close();
   };
@@ -47,7 +52,7 @@ export function Editor({ path, isNew, close, saved }: Props) {
     before = useMemo(() => textOf(dataOf(read)) ?? '', [read]),
     bytes = useMemo(() => file ?? new TextEncoder().encode(toSave(text, before)), [file, text, before]);
   const finish = (znode: Znode | Made) => {
-    dropDraft(path);
+    if (isShown() || draftOf(path) === draft) dropDraft(path);
     saved(znode);
   };
   const save = async ({ version, czxid }: Znode): Promise<void> => {
@@ -58,15 +63,16 @@ export function Editor({ path, isNew, close, saved }: Props) {
       finish(await change<Znode | Made>('PUT', `znodes${encodePath(path)}`, { data, version, czxid }));
     } catch (error) {
       const { code, znode } = error as Refusal;
-      busy(false);
       if (code === 'silent' || code === 'unknown') set({ unconfirmed: [...draft.unconfirmed, data] });
       if (code !== 'changed' || !znode) return refuse(error as Refusal);
       // Large data comes only when it is asked for.
       const isCut = znode.data === null && znode.length > 0,
         theirs = isCut ? await ask<Znode>(`znodes${encodePath(path)}?data=all`).catch(() => znode) : znode;
       const isOwn = theirs.czxid === czxid && draft.unconfirmed.includes(theirs.data!);
-      if (isOwn) return theirs.data === data ? finish(theirs) : save(theirs);
+      if (isOwn) return theirs.data === data ? finish(theirs) : await save(theirs);
       set({ step: 'conflict', theirs });
+    } finally {
+      busy(false);
     }
   };
   const parts = {
@@ -159,9 +165,10 @@ function Review({ draft, set, bytes, isBusy, save, hint }: StepProps) {
         <button class="button main" disabled={isBusy} onClick={() => save(read)}>
           Save
         </button>
-        <button class="button" onClick={() => set({ step: 'write', file: null })}>
+        <button class="button" disabled={isBusy} onClick={() => set({ step: 'write', file: null })}>
           Back
         </button>
+        <UnderWay isBusy={isBusy} />
         <span class="third">
           {size(bytes.length)}
           {file && ' (the chosen file)'} will be saved.{' '}
@@ -172,7 +179,7 @@ function Review({ draft, set, bytes, isBusy, save, hint }: StepProps) {
   );
 }
 
-function Conflict({ draft, set, bytes, isBusy, save }: StepProps) {
+function Conflict({ draft, set, bytes, isBusy, save, leave }: StepProps) {
   const { read, file } = draft,
     theirs = draft.theirs!,
     isNamesake = theirs.czxid !== read.czxid;
@@ -199,16 +206,21 @@ function Conflict({ draft, set, bytes, isBusy, save }: StepProps) {
       />
       <footer class="tools">
         {both && (
-          <button class="button main" onClick={() => set({ ...rebase, text: both.join('\n'), step: 'review' })}>
+          <button class="button main" disabled={isBusy} onClick={() => set({ ...rebase, text: both.join('\n'), step: 'review' })}>
             Merge both versions
           </button>
         )}
-        <button class="button" onClick={() => set({ ...rebase, step: file ? 'review' : 'write' })}>
+        {/* The edit is still based on the old version, so its next save comes back here. */}
+        <button class="button" disabled={isBusy} onClick={() => set({ step: 'write', file: null })}>
           Continue editing
         </button>
         <button class="button" disabled={isBusy} onClick={() => save(theirs)}>
           Overwrite their version
         </button>
+        <button class="button" disabled={isBusy} onClick={leave}>
+          Keep their version
+        </button>
+        <UnderWay isBusy={isBusy} />
       </footer>
     </div>
   );

@@ -9,13 +9,16 @@ import { ByCommand } from './byCommand';
 const MAX = 5;
 const OWNER_HINT = 'Add --auth or --client-configuration for the superuser, or for a user with all permissions on /.';
 
+/** Of a session without a connection, only the id is known. */
+export type KnownSession = Pick<Session, 'id'> & Partial<Session>;
+
 interface Props {
-  session: Session;
+  session: KnownSession;
   close: () => void;
   ended: () => void;
 }
 
-const titleOf = ({ client }: Session) => `End the session of ${client}?`;
+const titleOf = ({ id, client }: KnownSession) => (client ? `End the session of ${client}?` : `End the session ${id}?`);
 
 /** Ends a session, with all that depends on it. */
 export const EndSession = ({ session, close, ended }: Props) => (
@@ -23,7 +26,8 @@ export const EndSession = ({ session, close, ended }: Props) => (
     title={titleOf(session)}
     action="End this session"
     isHarmful
-    submit={() => change('DELETE', `sessions/${session.id}`).then(ended)}
+    submit={() => change('DELETE', `sessions/${session.id}`)}
+    done={ended}
     close={close}
   >
     <Consequences session={session} />
@@ -39,14 +43,16 @@ export function EndSessionByCommand({ session, close }: Props) {
   );
 }
 
-const Consequences = ({ session: { id, user, ephemerals, says } }: { session: Session }) => (
+const Consequences = ({ session: { id, user, ephemerals, says = [] } }: { session: KnownSession }) => (
   <>
     <p class="second alert">
       <code>{id}</code>
       {user && `, user ${user}`}
     </p>
     <p>
-      {ephemerals > 0 ? (
+      {ephemerals === undefined ? (
+        'This deletes its ephemeral znodes, so the client loses its locks, leaderships, memberships and claims.'
+      ) : ephemerals > 0 ? (
         <>
           This deletes its <b>{plural(ephemerals, 'ephemeral znode')}</b>
           {says.length > 0 && '. The client loses its locks, leaderships, memberships and claims. Its current status: '}

@@ -85,12 +85,13 @@ export function ImportZnodes({ path, close, imported }: { path: string; close: (
   };
   const submit = async () => {
     const now = await send('plan');
+    if (!(now.created + now.replaced + now.same + now.skipped)) throw new Refusal('bad-request', 'The file contains no znodes.');
     set(now);
     if (!plan) return false;
     if (countsOf(now) !== countsOf(plan))
       throw new Refusal('changed', 'The znodes have changed since the plan was shown. Check the new plan.');
     await send((differ ? replaces : acls === 'replace') ? 'replace' : 'skip');
-    imported(into);
+    return into;
   };
   return (
     <Ask
@@ -98,6 +99,7 @@ export function ImportZnodes({ path, close, imported }: { path: string; close: (
       action={plan ? 'Import' : 'Show the plan'}
       isReady={lines !== null && !isContradictory}
       submit={submit}
+      done={imported}
       close={close}
     >
       <label class="field">

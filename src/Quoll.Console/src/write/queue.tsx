@@ -13,6 +13,8 @@ export interface QueueAction {
   action: 'retry' | 'retry-dead' | 'drop' | 'add' | 'pause' | 'resume';
   /** The item's path, because an item and a dead letter can have the same name. */
   item?: string;
+  /** Its age and data. */
+  about?: string;
 }
 
 interface Props {
@@ -32,7 +34,7 @@ const wordsOf = ({ path, action, item = '' }: QueueAction) =>
     'retry-dead': [
       `Retry all dead letters of ${path}?`,
       'Retry all',
-      'Each dead letter becomes a new item of the queue.',
+      'Each dead letter becomes an item of the queue again.',
     ],
     drop: [
       `Drop ${nameOf(item)} from ${path}?`,
@@ -55,12 +57,19 @@ export function ChangeQueue({ of, close, changed }: Props) {
   const data = action === 'add' ? toBase64(new TextEncoder().encode(text)) : undefined;
   const submit = async () => {
     const { items } = await change<QueueChanged>('POST', `queues${encodePath(path)}`, { action, item, data });
-    changed();
     if (action === 'retry-dead' && !items)
       throw new Refusal('no-node', 'Nothing was retried: the queue has no dead letters now.');
   };
   return (
-    <Ask title={title} action={button} isHarmful={action === 'drop'} submit={submit} close={close}>
+    <Ask
+      title={title}
+      action={button}
+      isHarmful={action === 'drop'}
+      isReady={data !== ''}
+      submit={submit}
+      done={changed}
+      close={close}
+    >
       {action === 'add' && (
         <label class="field">
           Data
@@ -73,6 +82,7 @@ export function ChangeQueue({ of, close, changed }: Props) {
           />
         </label>
       )}
+      {of.about && <p class="second">{of.about}</p>}
       <p>{consequences}</p>
     </Ask>
   );
@@ -88,6 +98,7 @@ export function ChangeQueueByCommand({ of, close }: Props) {
       hint={LOGIN_HINT}
       close={close}
     >
+      {of.about && <p class="second">{of.about}</p>}
       <p>{consequences}</p>
     </ByCommand>
   );

@@ -45,8 +45,7 @@ export function RestoreZnodes({ scope: { path, alone }, since, seen, close, rene
       show((await send(true)).plan);
       return false;
     }
-    await send(false);
-    renew();
+    return send(false);
   };
   return (
     <Ask
@@ -55,6 +54,7 @@ export function RestoreZnodes({ scope: { path, alone }, since, seen, close, rene
       isHarmful
       isReady={plan?.length !== 0}
       submit={submit}
+      done={renew}
       close={close}
     >
       <p>

@@ -20,12 +20,19 @@ const titleOf = (recipe: Recipe) =>
 /** Deletes the znode by which a client holds a lock or leads, or the znode that blocks its queue. */
 export function TakeAway({ recipe, close, taken }: Props) {
   const { plan, trouble, remove } = usePlan(
-      pathToTake(recipe)!,
-      recipe.blocker ? undefined : soleHolderOf(recipe)!.czxid,
-    ),
-    submit = () => remove().then(taken);
+    pathToTake(recipe)!,
+    recipe.blocker ? undefined : soleHolderOf(recipe)!.czxid,
+  );
   return (
-    <Ask title={titleOf(recipe)} action="Force release" isHarmful isReady={plan !== null} submit={submit} close={close}>
+    <Ask
+      title={titleOf(recipe)}
+      action="Force release"
+      isHarmful
+      isReady={plan !== null}
+      submit={remove}
+      done={taken}
+      close={close}
+    >
       <Risks recipe={recipe}>
         <PlanText plan={plan} trouble={trouble} />
       </Risks>

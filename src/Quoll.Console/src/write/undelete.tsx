@@ -38,7 +38,8 @@ export function Undelete({ deletion: { path, last }, close, restored }: Props) {
       title={`Undo the delete of ${path}?`}
       action={planned?.missing ? `Restore ${plural(planned.missing, 'znode')}` : 'Restore'}
       isReady={hasWrites}
-      submit={async () => restored((await send({ planned: planned?.planned })).restored)}
+      submit={() => send({ planned: planned?.planned })}
+      done={answer => restored(answer.restored)}
       close={close}
     >
       <p>
