@@ -17,10 +17,6 @@ internal sealed class RecentNumbers
 
     private const long Period = 4000;
     private const long Minute = 60_000;
-
-    /// <summary>On an idle server, the last average must not keep its warning.</summary>
-    private const long LifeOfAverage = 20_000;
-
     private const long LeastWait = 100;
     private readonly Dictionary<(string Server, string Key), State> _known = [];
     private readonly Dictionary<(string Server, string Key), Queue<(long At, double Count)>> _counts = [];
@@ -59,13 +55,11 @@ internal sealed class RecentNumbers
         lock (_known)
         {
             if (!_known.TryGetValue((server, keys[0]), out var last) || count < last.Count)
-                last = new State(0, 0, 0, null, 0);
+                last = new State(0, 0, 0, null);
             if (now - last.At < Period)
                 return last.Average;
-            var (average, measuredAt) = count > last.Count
-                ? ((sum - last.Sum) / (count - last.Count), now)
-                : (now - last.MeasuredAt < LifeOfAverage || last.Average is null ? last.Average : 0, last.MeasuredAt);
-            _known[(server, keys[0])] = new State(now, count, sum, average, measuredAt);
+            var average = count > last.Count ? (sum - last.Sum) / (count - last.Count) : last.Average;
+            _known[(server, keys[0])] = new State(now, count, sum, average);
             return average;
         }
     }
@@ -96,7 +90,7 @@ internal sealed class RecentNumbers
 
     private static double? Rounded(double? time) => time is { } known ? Math.Round(known, 2) : null;
 
-    private sealed record State(long At, double Count, double Sum, double? Average, long MeasuredAt);
+    private sealed record State(long At, double Count, double Sum, double? Average);
 }
 
 /// <summary>The sum of the times for which requests waited for one reason.</summary>

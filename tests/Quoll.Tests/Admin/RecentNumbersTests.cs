@@ -17,10 +17,6 @@ public class RecentNumbersTests
         Assert.Equal(50, Ask(1010, 1500, 1_030_000));
         Assert.Equal(2, Ask(10, 20, 1_040_000));
 
-        // An idle server's last average ends.
-        Assert.Equal(2, Ask(10, 20, 1_055_000));
-        Assert.Equal(0, Ask(10, 20, 1_060_000));
-
         double? Ask(int count, int sum, long now)
         {
             var numbers = new MonitorNumbers([("zk_cnt_fsynctime", count), ("zk_sum_fsynctime", sum)]);

@@ -255,6 +255,25 @@ public sealed class SubtreeCommandTests : IAsyncLifetime
         await ContendAsync($"/jobs/{job}/leader");
     }));
 
+    [Fact]
+    public async Task An_import_that_loses_the_replies_to_its_ACLs_does_not_say_that_nothing_was_written()
+    {
+        var file = Path.GetTempFileName();
+        await _client.PutAsync("/doubt/a", "", cancellationToken: Token);
+        await File.WriteAllLinesAsync(file, [.. ((string[])["", "/a"])
+            .Select(path => $$"""{"path":"{{path}}","data":"","acl":"world:anyone:rwa"}""")], Token);
+        await using var relay = new RelaySet
+        {
+            OpenStream = socket => new FrameStream(socket, request => request == OpCode.SetAcl, (_, frame) => frame),
+        };
+
+        var (_, errors) = await RunAsync(
+            $"import /doubt --overwrite --acls replace -f {file}", relay.To(_zk.LoopbackConnectionString));
+
+        File.Delete(file);
+        Assert.Matches("The outcome of . unacknowledged writes? is unknown, starting at /doubt", errors);
+    }
+
     private static async Task<(string Output, string Errors)> RunAsync(string line, string address)
     {
         await using StringWriter output = new(), errors = new();
