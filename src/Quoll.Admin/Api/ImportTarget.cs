@@ -38,8 +38,11 @@ internal sealed class ImportTarget(ZnodeReader znodes, ProvedIdentity[] identiti
     /// <exception cref="ApiException">The caller may not change an existing znode as the plan says.</exception>
     public async Task CheckChangesAsync(IEnumerable<ZnodePair> pairs, RestorePlan plan)
     {
-        foreach (var pair in pairs.Where(pair => pair is { Then: not null, Now: not null }))
+        foreach (var pair in pairs.Where(pair => pair is { Then.IsEphemeral: false, Now: not null }))
         {
+            // An undo leaves ephemeral znodes alone.
+            if (plan.Rules.Kind == RestoreKind.Undo && pair.Now!.Stat is { EphemeralOwner: not 0 })
+                continue;
             if (plan.NeedsAclOf(pair.Path))
                 await RequireAsync(pair.Path, Permissions.Admin, "the admin permission to change the ACL of");
             else if (plan.Rules.Overwrite != Overwrite.Nothing && pair.Now!.HasOtherData)

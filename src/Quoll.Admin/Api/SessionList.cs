@@ -32,7 +32,9 @@ internal sealed class SessionList(PeerLoop loop, RecipeFinder recipes, OtherServ
         // A path finds the sessions that have a part there.
         var ids = says.Where(parts => query.Like is ['/', ..]
             && parts.Any(part => part.Contains(query.Like, StringComparison.Ordinal)))
-            .Select(parts => parts.Key).Take(OtherServers.MaxSessions).ToList();
+            .Select(parts => parts.Key).ToList();
+        var unlisted = Math.Max(ids.Count - OtherServers.MaxSessions, 0);
+        ids.RemoveRange(ids.Count - unlisted, unlisted);
         if (ids is not [])
             query = query with { Like = "", Ids = [.. ids.Select(id => Convert.ToInt64(id, 16))] };
         var own = await ReadOwnAsync(query);
@@ -42,7 +44,7 @@ internal sealed class SessionList(PeerLoop loop, RecipeFinder recipes, OtherServ
         var (answers, unasked) = await others.AskAsync(question, identities, PeerJson.Default.SessionsAnswer, stop);
         var all = answers.SelectMany(each => each.Answer.Sessions, (each, session) => session with { Server = each.Server })
             .Concat(own.Sessions).ToList();
-        var total = own.Total + answers.Sum(each => each.Answer.Total);
+        var total = unlisted + own.Total + answers.Sum(each => each.Answer.Total);
         return new SessionsAnswer(
             total, total > query.Limit, [.. First(all, query).Select(each => each with { Says = [.. says[each.Id].Distinct()] })], unasked);
     }

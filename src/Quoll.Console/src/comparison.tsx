@@ -42,7 +42,7 @@ export function ThenAndNow({ below, since, only, answer, isReadOnly, renew, unde
   const isDeleted = data?.znodes.some(znode => znode.path === below && znode.kind === 'deleted'),
     undo = isDeleted ? undelete : undefined,
     total = data ? data.total - data.znodes.filter(isAsBefore).length : 0,
-    canRestore = data && total > data.znodes.filter(znode => znode.ephemeral && !isAsBefore(znode)).length;
+    canRestore = data && data.total > data.znodes.filter(znode => znode.ephemeral).length;
   return (
     <aside class="comparison" aria-label="Difference" tabIndex={-1} ref={panel}>
       <div class="head">
@@ -52,7 +52,11 @@ export function ThenAndNow({ below, since, only, answer, isReadOnly, renew, unde
           </h2>
           {data && (
             <p>
-              {total ? `Changes to ${plural(total, 'znode')}.` : data.withheld ? '' : 'There are no differences.'}
+              {total
+                ? `Changes to ${plural(total, 'znode')}.`
+                : data.withheld
+                  ? ''
+                  : 'There are no differences in data or ACLs.'}
               {data.withheld > 0 && ` Not shown: ${plural(data.withheld, 'znode')} that you are not allowed to list.`}
               {data.total > data.znodes.length && ` Showing the ${count(data.znodes.length)} most recent.`}
             </p>
@@ -90,9 +94,9 @@ export function ThenAndNow({ below, since, only, answer, isReadOnly, renew, unde
             </span>
             <span class="third">
               {znode.ephemeral && 'ephemeral, '}
-              {isAsBefore(znode) ? 'as before' : znode.kind}
+              {isAsBefore(znode) ? 'same data and ACL' : znode.kind}
             </span>
-            {znode.kind !== 'created' && !znode.ephemeral && !undo && !isAsBefore(znode) && (
+            {znode.kind !== 'created' && !znode.ephemeral && !undo && (
               <button class="link" onClick={() => restore({ path: znode.path, alone: true })}>
                 Restore…
               </button>
@@ -111,7 +115,7 @@ export function ThenAndNow({ below, since, only, answer, isReadOnly, renew, unde
   );
 }
 
-/** The znode was changed, and changed back. */
+/** The znode was changed, and changed back. A restore may still have to raise its sequence counter. */
 const isAsBefore = ({ kind, before, after, hidden, aclBefore }: ZnodeDifference) =>
   kind === 'changed' && !hidden && !aclBefore && (before ?? '') === (after ?? '');
 

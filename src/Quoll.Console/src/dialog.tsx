@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Refusal } from './api';
-import { DISCARD, UNDER_WAY, useLeaving } from './leaving';
+import { mayLeave, UNDER_WAY, useLeaving } from './leaving';
 import { useUser } from './writing';
 
 /** Opens a dialog as long as it is drawn. Closing it gives the focus back to where it was. */
@@ -81,13 +81,13 @@ export function Ask<T>({ title, action, submit, done, close, isReady = true, isH
     }
     busy(false);
   };
-  const cancel = () => !isBusy && (!hasText || confirm(DISCARD)) && close();
+  const leave = () => mayLeave() && close();
   // A harmful dialog's only text is a confirmation.
   const note = ({ target }: Event) => {
     if (!isHarmful && /^(text|password)/.test((target as HTMLInputElement).type)) setHasText(true);
   };
   return (
-    <Dialog title={title} close={cancel}>
+    <Dialog title={title} close={() => !isBusy && leave()}>
       <form class="stack" onSubmit={send} onInput={note}>
         <div class="stack" inert={isBusy}>
           {children}
@@ -98,8 +98,8 @@ export function Ask<T>({ title, action, submit, done, close, isReady = true, isH
             {action}
           </button>
           {/* Enter alone must not do harm. */}
-          <button class="button" type="button" autofocus={isHarmful} disabled={isBusy} onClick={cancel}>
-            Cancel
+          <button class="button" type="button" autofocus={isHarmful} onClick={leave}>
+            {isBusy ? 'Stop waiting…' : 'Cancel'}
           </button>
           <UnderWay isBusy={isBusy} />
         </div>

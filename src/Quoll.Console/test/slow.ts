@@ -31,14 +31,15 @@ async function hold(button: string) {
   };
 }
 
-/** While the answer is late, the dialog offers nothing, and Escape does not close it. */
+/** While the answer is late, the dialog offers only to stop waiting, and Escape does not close it. */
 async function confirmSlowly(button: string) {
   const release = await hold(button);
   for (let i = 0; i < 3; i++) {
     await page!.keyboard.press('Escape');
     await see(`dialog[open] >> ${UNDER_WAY}`);
   }
-  assert.equal(await page!.locator('dialog :is(button, input, textarea, select, a):not(:disabled, [inert] *)').count(), 0);
+  const offers = page!.locator('dialog :is(button, input, textarea, select, a):not(:disabled, [inert] *)');
+  assert.deepEqual(await offers.allInnerTexts(), ['Stop waiting…']);
   await release();
   await miss('dialog');
 }
@@ -88,7 +89,7 @@ const DIALOGS = {
     await press('Show the plan');
     await see('dialog .plan');
     await confirmSlowly('Restore');
-    await see('aside:has-text("There are no differences"):has-text("as before")');
+    await see('aside:has-text("There are no differences"):has-text("same data and ACL")');
   },
 
   async 'held-queue'() {
@@ -126,19 +127,22 @@ const DIALOGS = {
 
   async 'late-answer'() {
     for (const path of ['/first', '/second']) await create(path, QUEUE);
-    const page = await openToEdit('recipes/second');
-    await page.click('.item:has-text("/first")');
-    await see('.one[aria-label="/first"]');
-    await press('Drop…');
-    const release = await hold('Drop');
-    await page.goBack();
-    await see('.one[aria-label="/second"]');
-    assert.match(questions.asked.at(-1)!, /Leave without its answer/);
-    await press('Add an item…');
-    await page.fill('dialog textarea', 'typed');
-    await release();
-    await page.waitForResponse('**/work/second');
-    assert.equal(await page.inputValue('dialog[open] textarea'), 'typed');
+    for (const leave of [() => press('Stop waiting…'), () => page!.goBack()]) {
+      await openToEdit('recipes/second');
+      await page!.click('.item:has-text("/first")');
+      await see('.one[aria-label="/first"]');
+      await press('Add an item…');
+      await page!.fill('dialog textarea', 'first');
+      const release = await hold('Add');
+      await leave();
+      await miss('dialog');
+      assert.match(questions.asked.splice(0).join(), /Leave without its answer/);
+      await press('Add an item…');
+      await page!.fill('dialog textarea', 'typed');
+      await release();
+      await page!.waitForResponse('**/api/v1/work/*');
+      assert.equal(await page!.inputValue('dialog[open] textarea'), 'typed');
+    }
   },
 
   async 'typed-text'() {

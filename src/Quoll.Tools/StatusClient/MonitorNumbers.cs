@@ -27,6 +27,10 @@ internal sealed class MonitorNumbers
     public MonitorNumbers With(string key, double? number) =>
         number is { } known ? new(_numbers.Select(each => (each.Key, each.Value)).Append((key, known))) : this;
 
+    /// <summary>Null changes nothing.</summary>
+    public MonitorNumbers Without(string? key) =>
+        key is null ? this : new(_numbers.Where(each => each.Key != key).Select(each => (each.Key, each.Value)));
+
     private static IEnumerable<(string Key, double Number)> NumbersIn(string answer)
     {
         foreach (var fields in answer.Split('\n').Select(line => line.Split('\t')))

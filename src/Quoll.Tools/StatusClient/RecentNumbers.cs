@@ -17,6 +17,7 @@ internal sealed class RecentNumbers
 
     private const long Period = 4000;
     private const long Minute = 60_000;
+    private const long LifeOfLatency = 20_000;
     private const long LeastWait = 100;
     private readonly Dictionary<(string Server, string Key), State> _known = [];
     private readonly Dictionary<(string Server, string Key), Queue<(long At, double Count)>> _counts = [];
@@ -25,6 +26,7 @@ internal sealed class RecentNumbers
     /// <summary>Replaces the averages since the start by recent ones, and adds the recent counts.</summary>
     public MonitorNumbers Of(string server, MonitorNumbers numbers, long now) => numbers
         .With("zk_avg_latency", Rounded(AverageOf(server, numbers, now, "readlatency", "updatelatency")))
+        .Without(IsIdle(server, numbers, now) ? "zk_avg_latency" : null)
         .With("zk_avg_fsynctime", Rounded(AverageOf(server, numbers, now, "fsynctime")))
         .With(AboveRateLimit, GrowthOf(server, numbers, now, "zk_rate_limit_exceeded_count"))
         .With(EndedSessions, GrowthOf(server, numbers, now, "zk_stale_sessions_expired"));
@@ -55,11 +57,11 @@ internal sealed class RecentNumbers
         lock (_known)
         {
             if (!_known.TryGetValue((server, keys[0]), out var last) || count < last.Count)
-                last = new State(0, 0, 0, null);
+                last = new State(0, 0, 0, null, 0);
             if (now - last.At < Period)
                 return last.Average;
             var average = count > last.Count ? (sum - last.Sum) / (count - last.Count) : last.Average;
-            _known[(server, keys[0])] = new State(now, count, sum, average);
+            _known[(server, keys[0])] = new State(now, count, sum, average, count > last.Count ? now : last.MeasuredAt);
             return average;
         }
     }
@@ -74,6 +76,16 @@ internal sealed class RecentNumbers
         .. totals.Select(total => new WaitAnswer(total.Why, GrowthOf(server, total.Why, total.Ms, now)))
             .Where(wait => wait.Ms >= LeastWait).OrderByDescending(wait => wait.Ms),
     ];
+
+    // The average of an idle server's last requests must not keep its warning.
+    private bool IsIdle(string server, MonitorNumbers numbers, long now)
+    {
+        lock (_known)
+        {
+            return _known.GetValueOrDefault((server, "readlatency")) is { Average: not null } last
+                && now - last.MeasuredAt >= LifeOfLatency && !(numbers["zk_outstanding_requests"] > 0);
+        }
+    }
 
     private double GrowthOf(string server, string key, double count, long now)
     {
@@ -90,7 +102,7 @@ internal sealed class RecentNumbers
 
     private static double? Rounded(double? time) => time is { } known ? Math.Round(known, 2) : null;
 
-    private sealed record State(long At, double Count, double Sum, double? Average);
+    private sealed record State(long At, double Count, double Sum, double? Average, long MeasuredAt);
 }
 
 /// <summary>The sum of the times for which requests waited for one reason.</summary>

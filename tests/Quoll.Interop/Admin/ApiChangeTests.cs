@@ -212,6 +212,23 @@ public sealed class ApiChangeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_undo_needs_no_permission_on_an_ephemeral_znode_that_it_leaves_alone()
+    {
+        await _client.CreateAsync("/ann", "", new CreateOptions { Acl = OfAnn });
+        await _client.CreateAsync("/app", "good");
+        await _client.CreateAsync("/app/live", "a", CreateMode.Ephemeral);
+        var since = $"0x{(await _client.SetAsync("/app", "wrong")).Mzxid:x}";
+        await _client.CommitAsync(new Transaction().Delete("/app/live")
+            .Create("/app/live", "b"u8.ToArray(), new CreateOptions { Mode = CreateMode.Ephemeral, Acl = AclEntry.ReadOnly }));
+        _api.User = "digest ann:secret";
+        var until = (await _api.GetAsync($"difference?below=/app&since={since}")).GetProperty("until").GetString();
+
+        await _api.SendAsync(HttpMethod.Post, "restore/app", new { since, until });
+
+        Assert.Equal("good", (await _client.GetAsync("/app")).Text);
+    }
+
+    [Fact]
     public async Task An_undo_tells_null_from_empty_data()
     {
         await _client.CreateAsync("/app", default, new CreateOptions { IsDataNull = true });

@@ -25,6 +25,20 @@ public class RecentNumbersTests
     }
 
     [Fact]
+    public void An_idle_server_has_no_latency_but_one_with_outstanding_requests_keeps_its_last()
+    {
+        var recent = new RecentNumbers();
+        Assert.Equal(500, Ask(0, 1_000_000));
+        Assert.Equal(500, Ask(0, 1_015_000));
+        Assert.Equal(500, Ask(1, 1_020_000));
+        Assert.Null(Ask(0, 1_025_000));
+
+        double? Ask(int outstanding, long now) => recent.Of("zk1", new(
+            [("zk_cnt_readlatency", 2), ("zk_sum_readlatency", 1000), ("zk_outstanding_requests", outstanding)]),
+            now)["zk_avg_latency"];
+    }
+
+    [Fact]
     public void Recent_waits_are_sorted_by_their_time_without_the_short_ones()
     {
         var recent = new RecentNumbers();

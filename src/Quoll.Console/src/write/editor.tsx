@@ -211,7 +211,7 @@ function Conflict({ draft, set, bytes, isBusy, save, leave }: StepProps) {
           </button>
         )}
         {/* The edit is still based on the old version, so its next save comes back here. */}
-        <button class="button" disabled={isBusy} onClick={() => set({ step: 'write', file: null })}>
+        <button class="button" disabled={isBusy} onClick={() => set({ step: file ? 'review' : 'write' })}>
           Continue editing
         </button>
         <button class="button" disabled={isBusy} onClick={() => save(theirs)}>
