@@ -75,14 +75,27 @@ tests:
       - series: zookeeper_partitions{zookeeper_path="/g",zookeeper_state="owned",instance="sound"}
         values: 4x50
       - series: zookeeper_partitions{zookeeper_path="/g",zookeeper_state="owned",instance="crashing"}
-        values: 0 4x8 0 4x9 stale 0 4 stale 0 4 stale 0 4 stale 0 4 stale 0 4 stale 0 4 stale 0 4
+        values: 0 4x3 0x3 4x10 stale 0 4 stale 0 4 stale 0 4 stale 0 4 stale 0 4 stale 0 4 stale 0 4
     promql_expr_test:
-      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 7m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 11m, exp_samples: [] }
       - { expr: count(ALERTS), eval_time: 19m, exp_samples: [] }
-      - expr: count_over_time(ALERTS{alertstate="firing"}[8m])
+      - expr: count_over_time(ALERTS{alertstate="firing"}[7m30s])
         eval_time: 40m
         exp_samples:
           - { labels: '{alertname="SomePartitionsHaveNoOwner",alertstate="firing",zookeeper_path="/g"}', value: 8 }
+  - name: Items ask for delays, at first beside others that succeed
+    interval: 1m
+    input_series:
+      - series: zookeeper_queue_attempt_duration_seconds_count{zookeeper_path="/q",zookeeper_state="delayed"}
+        values: 0+9x130
+      - series: zookeeper_queue_attempt_duration_seconds_count{zookeeper_path="/q",zookeeper_state="succeeded"}
+        values: 0+1x60 60x70
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 60m, exp_samples: [] }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 125m
+        exp_samples:
+          - { labels: '{alertname="QueueOnlyDelays"}', value: 1 }
   - name: A job fails, its process restarts, and it fails again just before the process ends
     interval: 1m
     input_series:

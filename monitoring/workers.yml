@@ -28,6 +28,16 @@ groups:
         for: 15m
         annotations:
           summary: "Most attempts at items of {{ $labels.zookeeper_path }} fail."
+      - alert: QueueOnlyDelays
+        # A program may answer an outage with RetryLaterException.
+        expr: >-
+          sum by (zookeeper_path) (
+            rate(zookeeper_queue_attempt_duration_seconds_count{zookeeper_state="delayed"}[30m])) > 0
+          unless sum by (zookeeper_path) (
+            rate(zookeeper_queue_attempt_duration_seconds_count{zookeeper_state="succeeded"}[30m])) > 0
+        for: 30m
+        annotations:
+          summary: "Items of {{ $labels.zookeeper_path }} keep asking for delays, and none succeeds."
       - alert: QueueHasNoConsumer
         # This ends after a day, so that it forgets a queue that is no longer in use.
         expr: >-
@@ -45,12 +55,12 @@ groups:
         annotations:
           summary: "No instance owns a partition of {{ $labels.zookeeper_path }}."
       - alert: SomePartitionsHaveNoOwner
-        # An instance that keeps crashing owns its share now and then, so this looks at the last ten minutes.
+        # An instance that keeps crashing owns its share now and then, so only two whole minutes end the wait.
         expr: >-
-          avg_over_time((
+          max_over_time((
             sum by (zookeeper_path) (zookeeper_partitions{zookeeper_state="owned"})
-            < bool min by (zookeeper_path) (zookeeper_group_partitions))[10m:30s]) > 0.3
-        for: 5m
+            < bool min by (zookeeper_path) (zookeeper_group_partitions))[2m:10s]) > 0
+        for: 7m
         annotations:
           summary: "Some partitions of {{ $labels.zookeeper_path }} are often or always without an owner."
       - alert: PartitionsInTrouble

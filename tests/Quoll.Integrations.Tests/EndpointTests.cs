@@ -216,6 +216,7 @@ public sealed class EndpointTests : IAsyncLifetime
     [InlineData("""{"metadata":{"instance_status":"DOWN"}}""", false)]
     [InlineData("""{"metadata":{"instance_status":"up"}}""", true)]
     [InlineData("""{"metadata":{"instance_status":null}}""", true)]
+    [InlineData("""{"metadata":{"instance_status":"\ud800"}}""", false)]
     [InlineData("""{"metadata":[]}""", true)]
     [InlineData("7", true)]
     public async Task An_instance_of_Spring_gets_requests_unless_its_status_is_not_up(string payload, bool isCalled)
@@ -285,6 +286,6 @@ public sealed class EndpointTests : IAsyncLifetime
     private sealed class Master : ILeaderService
     {
         public Task ExecuteAsync(LockHandle leadership, CancellationToken cancellationToken) =>
-            Task.Delay(Timeout.Infinite, cancellationToken);
+            new TaskCompletionSource().Task.WaitAsync(cancellationToken);
     }
 }

@@ -126,12 +126,12 @@ public sealed class PresenceExample : Example
     private Task RebuildIndexAsync(CancellationToken token)
     {
         Interlocked.Increment(ref _rebuilds);
-        return Task.Delay(TimeSpan.FromSeconds(1), Clock, token);
+        return token.IsCancellationRequested ? Task.FromCanceled(token) : Task.CompletedTask;
     }
 
     private sealed class Master : ILeaderService
     {
         public Task ExecuteAsync(LockHandle leadership, CancellationToken cancellationToken) =>
-            Task.Delay(Timeout.Infinite, cancellationToken);
+            new TaskCompletionSource().Task.WaitAsync(cancellationToken);
     }
 }

@@ -25,8 +25,9 @@ internal sealed record InstanceJson(
         {
             return JsonSerializer.Deserialize(bytes, InstanceJsonContext.Default.InstanceJson)?.ToInstance();
         }
-        catch (JsonException)
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
+            // The latter is for a status that is not Unicode.
             return null;
         }
     }

@@ -72,7 +72,7 @@ public sealed class PutTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_fenced_write_refuses_data_on_the_locks_container_but_not_on_a_znode_that_existed()
+    public async Task A_fenced_write_keeps_the_locks_container_and_adds_nothing_to_a_znode_that_existed()
     {
         await _client.PutAsync("/tenants/6", "");
         await using var kept = await new DistributedLock(_client, "/tenants/6").AcquireAsync();
@@ -80,11 +80,11 @@ public sealed class PutTests : IAsyncLifetime
 
         await kept.Fenced.PutAsync("/tenants/6", "x");
         await held.Fenced.CommitAsync(new Transaction().Set("/tenants/7", "x").Set("/tenants/7", ""));
+        Assert.Null(await _client.ExistsAsync("/tenants/7/keep"));
+        await held.Fenced.PutAsync("/tenants/7", "x");
 
-        await Assert.ThrowsAsync<InvalidOperationException>(() => held.Fenced.PutAsync("/tenants/7", "x").AsTask());
-        await Assert.ThrowsAsync<InvalidOperationException>(
-            () => held.Fenced.SetConfirmedAsync("/tenants/7", "x").AsTask());
-        Assert.Equal("", (await _client.GetAsync("/tenants/7")).Text);
+        Assert.NotNull(await _client.ExistsAsync("/tenants/7/keep"));
+        Assert.Null(await _client.ExistsAsync("/tenants/6/keep"));
     }
 
     [Fact]

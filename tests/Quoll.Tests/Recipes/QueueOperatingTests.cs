@@ -192,6 +192,18 @@ public sealed class QueueOperatingTests : QueueScene
     }
 
     [Fact]
+    public async Task A_revived_item_does_not_hide_the_age_of_a_backlog()
+    {
+        await PutAsync("revived", "old", "old");
+        Pass(700);
+        var first = $"{Mail}/entries/{NameOf(0)}";
+
+        await Admin.CommitAsync(new Transaction().Delete(first).Create(first));
+
+        Assert.Equal(["overdue"], (await QueueStatus.ReadAsync(Admin, Mail)).Alerts);
+    }
+
+    [Fact]
     public async Task The_search_after_a_lost_reply_finds_an_item_behind_revived_ones()
     {
         await PutAsync("revived", "revived", "revived", "lost reply");

@@ -22,8 +22,14 @@ public sealed partial class WorkerAlertTests : LoopScene
     {
         using var listener = Listen();
         var queue = new WorkQueue(Client, $"{Measured}/queue");
-        await queue.EnqueueAsync("mail"u8.ToArray());
-        _ = queue.RunAsync((_, _) => throw new IOException(), Stop);
+        for (byte outcome = 0; outcome < 3; outcome++)
+            await queue.EnqueueAsync(new[] { outcome });
+        _ = queue.RunAsync((item, _) => item.Data.Span[0] switch
+        {
+            0 => throw new IOException(),
+            1 => throw new RetryLaterException(TimeSpan.FromHours(1)),
+            _ => Task.CompletedTask,
+        }, Stop);
         _ = new PartitionGroup(Client, $"{Measured}/group", 1)
             .RunAsync("a", (_, token) => TakeAsync(100, token), Stop);
         Telemetry.OnJobRun($"{Measured}/job", JobResult.NameOf(JobOutcome.Succeeded), TimeSpan.Zero);
