@@ -103,12 +103,7 @@ export function ThenAndNow({ below, since, only, answer, isReadOnly, renew, unde
             )}
           </header>
           <Data of={znode} />
-          {znode.aclBefore && (
-            <DifferenceView
-              before={[`ACL ${znode.aclBefore}`]}
-              after={[`ACL ${znode.aclAfter}${znode.aclAfter === znode.aclBefore ? ' (another password)' : ''}`]}
-            />
-          )}
+          {znode.aclBefore && <Acls before={znode.aclBefore} after={znode.aclAfter!} />}
         </section>
       ))}
     </aside>
@@ -118,6 +113,16 @@ export function ThenAndNow({ below, since, only, answer, isReadOnly, renew, unde
 /** The znode was changed, and changed back. A restore may still have to raise its sequence counter. */
 const isAsBefore = ({ kind, before, after, hidden, aclBefore }: ZnodeDifference) =>
   kind === 'changed' && !hidden && !aclBefore && (before ?? '') === (after ?? '');
+
+// The subject of a certificate has commas, too.
+const entriesOf = (acl: string) => acl.split(/,(?=\w+:)/).map(entry => `ACL ${entry}`);
+
+const Acls = ({ before, after }: { before: string; after: string }) =>
+  before === after ? (
+    <p class="second">A password in its ACL has changed.</p>
+  ) : (
+    <DifferenceView before={entriesOf(before)} after={entriesOf(after)} />
+  );
 
 function Data({ of: { kind, before, after, hidden } }: { of: ZnodeDifference }) {
   if (hidden) return <p class="second">Its data is not shown. Reason: {hidden}</p>;

@@ -238,9 +238,8 @@ const STATES = {
   async 'hung-job'() {
     const started = inHours(-0.04);
     await createJob('/hung', { ...recordOf({ outcome: 'running', due: started, started }), next: inHours(-0.03) });
-    const page = await open('recipes/hung');
+    await open('recipes/hung');
     await see('.one:has-text("holds up the job"):has-text("running for"):has-text("only the latest gets a run")');
-    assert.doesNotMatch(await page.innerText('.one .alert'), /\dZ/);
     assert.deepEqual((await api<Work>('GET', 'work/hung')).alerts, []);
   },
 
@@ -251,15 +250,17 @@ const STATES = {
     await see('aside >> text=has lost its connection');
     await press('End this session…');
     await press('End this session');
-    await miss('dialog');
+    await see('aside p:text-is("This session has ended.")');
     assert.ok(!(await api<Recipes>('GET', 'recipes')).recipes.some(one => one.path === '/locks/crashed'));
   },
 
   async 'urgent-first'() {
     for (let i = 0; i < 6; i++) await createJob(`/a${i}`, { ...recordOf({}), format: 'quoll-job/1-paused' });
     await create('/z', { '/assignment': '8\n' });
-    await open('overview');
+    await createJob('/y', recordOf({ outcome: 'failed' }));
+    const page = await open('overview');
     await see('.attention li:has-text("/z")');
+    assert.match(await page.innerText('.attention li:has-text("/y")'), /The run for [\d :-]+ has/);
   },
 
   async 'acl-comparison'() {
@@ -268,7 +269,7 @@ const STATES = {
     const page = await openToEdit('changes/compared');
     await page.click('tr:has-text("ACL set") .compare');
     await see('aside .minus:has-text("world:anyone:cdrwa")');
-    assert.match(await page.innerText('aside .plus'), /digest:ann:\S{1,3}:cdrwa,world:anyone:r/);
+    assert.match((await page.locator('aside .plus').allInnerTexts()).join(), /digest:ann:\S{1,3}:cdrwa\s*,\+\s*ACL world:anyone:r/);
   },
 };
 

@@ -39,8 +39,8 @@ internal sealed record JobState(DateTimeOffset Now)
     /// </summary>
     public string? Delay =>
         Record is { IsPaused: false, Last: { Outcome: JobOutcome.Running, Started: { } started } } && Record.Next < Now
-            ? $"A run has been in progress for {(long)(Now - started).TotalSeconds} s, so the run for {Record.Next:u} "
-                + "waits. Of the times that pass meanwhile, only the latest gets a run."
+            ? $"A run has been in progress for {(long)(Now - started).TotalSeconds} s, so the next one waits. "
+                + "Of the times that pass meanwhile, only the latest gets a run."
             : null;
 
     public static async Task<JobState> ReadAsync(IZnodeReads reads, string path)

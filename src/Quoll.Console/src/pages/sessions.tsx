@@ -55,6 +55,7 @@ export function SessionsPage({ id, servers, isStale, isReadOnly }: Props) {
   const title = data && !isStale ? titleOf(data, like, soon.length) : 'Sessions';
   // The page owns the dialog, because a refresh can remove the session before the server has answered.
   const [ending, setEnding] = useState<KnownSession | null>(null),
+    [endedId, setEnded] = useState(''),
     end = (session: KnownSession) => (isReadOnly ? setEnding(session) : whenWriting(() => setEnding(session))),
     Dialog = isReadOnly ? EndSessionByCommand : EndSession;
   useLayoutEffect(() => setEnding(null), [id]);
@@ -71,7 +72,7 @@ export function SessionsPage({ id, servers, isStale, isReadOnly }: Props) {
           {(data || like) && (
             <input
               type="search"
-              placeholder="Address, session or /path"
+              placeholder="Address, id or /path"
               aria-label="Search sessions"
               value={typed}
               onInput={event => type(event.currentTarget.value)}
@@ -115,10 +116,23 @@ export function SessionsPage({ id, servers, isStale, isReadOnly }: Props) {
       </div>
       {id && data && (
         <aside aria-label="Chosen session">
-          {chosen ? <Chosen key={id} session={chosen} end={() => end(chosen)} /> : <Missing id={id} end={() => end({ id })} />}
+          {chosen ? (
+            <Chosen key={id} session={chosen} end={() => end(chosen)} />
+          ) : (
+            <Missing id={id} end={id === endedId ? undefined : () => end({ id })} />
+          )}
         </aside>
       )}
-      {ending && <Dialog session={ending} close={() => setEnding(null)} ended={() => answer.again()} />}
+      {ending && (
+        <Dialog
+          session={ending}
+          close={() => setEnding(null)}
+          ended={() => {
+            setEnded(ending.id);
+            answer.again();
+          }}
+        />
+      )}
     </div>
   );
 }
@@ -238,19 +252,21 @@ function Chosen({ session, end }: { session: Session; end: () => void }) {
   );
 }
 
-const Missing = ({ id, end }: { id: string; end: () => void }) => (
+const Missing = ({ id, end }: { id: string; end: (() => void) | undefined }) => (
   <>
     <code class="third">{id}</code>
-    <p>This session has ended, has lost its connection, or is connected to a server that this console cannot query.</p>
+    <p>This session has ended{end && ', has lost its connection, or is connected to a server that this console cannot query'}.</p>
     <Tools end={end} />
   </>
 );
 
-const Tools = ({ end }: { end: () => void }) => (
+const Tools = ({ end }: { end: (() => void) | undefined }) => (
   <div class="tools">
-    <button class="button" onClick={end}>
-      End this session…
-    </button>
+    {end && (
+      <button class="button" onClick={end}>
+        End this session…
+      </button>
+    )}
     <a class="link" href={addressOf('sessions')}>
       Close
     </a>
