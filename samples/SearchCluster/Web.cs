@@ -34,6 +34,9 @@ internal static class Web
             })
             .AddTimeout(eachTry));
         http.AddServiceDiscovery();
+
+        // DNS resolves a name that has no instance for a moment, and may be slow to fail.
+        http.UseSocketsHttpHandler((handler, _) => handler.ConnectTimeout = TimeSpan.FromSeconds(1));
     }
 
     /// <summary>Returns null if no instance has answered in time.</summary>

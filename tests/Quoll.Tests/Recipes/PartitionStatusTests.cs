@@ -53,19 +53,23 @@ public sealed class PartitionStatusTests : PartitionScene
         Assert.Equal([("unowned", "No member has partitions 2-29.")], (await StatusAsync()).Reasons);
     }
 
-    [Fact]
-    public async Task A_member_that_keeps_joining_is_a_steady_alert_but_a_single_restart_is_none()
+    [Theory]
+    [InlineData(5, 6)]
+    [InlineData(32, 2)]
+    public async Task A_crash_loop_is_a_steady_alert_but_a_single_restart_is_none(int period, int sessions)
     {
-        Start("sound", 4);
-        for (var joins = 1; joins <= 20; joins++)
+        await Admin.PutAsync($"{Path}/members/0-crashing", "");
+        Pass(600);
+        for (var joins = 1; joins <= 10; joins++)
         {
-            // As the znode of a crashed process, this one stays, and nobody acts for it.
+            // As the znode of a crashed process, this one stays for a while, and nobody acts for it.
             await Admin.PutAsync($"{Path}/members/{joins}-crashing", "");
-            Pass(5);
-            Assert.Equal(joins >= 3, (await StatusAsync()).Alerts.Contains("restarting"));
+            await Admin.TryDeleteAsync($"{Path}/members/{joins - sessions}-crashing");
+            Pass(period);
+            Assert.Equal(joins > 1, (await StatusAsync()).Alerts.Contains("restarting"));
         }
 
-        Pass(60);
+        Pass(120);
         Assert.DoesNotContain("restarting", (await StatusAsync()).Alerts);
     }
 
