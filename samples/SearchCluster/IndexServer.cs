@@ -5,7 +5,9 @@ using Quoll.ServiceDiscovery;
 
 namespace Quoll.Samples.SearchCluster;
 
-/// <summary>Serves one part. While it rebuilds its index, it is out of service, and the part's other server answers.</summary>
+/// <summary>
+/// Serves one part. While it rebuilds its index, it is out of service, and the part's other server answers.
+/// </summary>
 internal sealed class IndexServer(
     SampleRun run, PartIndex first, ZooKeeperClient client, ServicePresence presence) : BackgroundService
 {

@@ -1,9 +1,10 @@
 using Quoll.Samples;
 using Quoll.Samples.SearchCluster;
 
-// Each part of a collection has two index servers, which rebuild their indexes in turn. A master sends each query to all
-// parts and merges the results. A web front end sends queries to the current master.
-return await new Sample("Index servers that rebuild in turn, a master with a standby, and a front end.", DemonstrateAsync)
+// Each part of a collection has two index servers, which rebuild their indexes in turn. A master sends each query to
+// all parts and merges the results. A web front end sends queries to the current master.
+return await new Sample(
+    "Index servers that rebuild in turn, a master with a standby, and a front end.", DemonstrateAsync)
     .WithRole("index", "Run an index server of part 1, 2 or 3.", IndexServer.RunAsync, "name", "part")
     .WithRole("master", "Run a master or a standby.", Master.RunAsync, "name")
     .WithRole("web", "Run a web front end; port 0 selects a free port.", RunFrontEndAsync, "port")
@@ -32,6 +33,7 @@ static async Task RunFrontEndAsync(SampleRun run)
             ? Results.Ok(answer)
             : Results.Text("No master has answered.", statusCode: StatusCodes.Status503ServiceUnavailable));
     await app.StartAsync(run.Stop);
-    Console.WriteLine($"the web front end is at {app.Urls.First()}: curl '{app.Urls.First()}/search?q=session+timeout'");
+    Console.WriteLine(
+        $"the web front end is at {app.Urls.First()}: curl '{app.Urls.First()}/search?q=session+timeout'");
     await app.WaitForShutdownAsync(run.Stop);
 }

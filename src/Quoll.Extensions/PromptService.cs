@@ -3,8 +3,8 @@ using Microsoft.Extensions.Hosting;
 namespace Quoll.Extensions;
 
 /// <summary>
-/// A background service whose start ends when it has reached its first wait. Otherwise it would begin on the thread pool
-/// at some time after the host's start, and a test could move its clock by hours before that.
+/// A background service whose start ends when it has reached its first wait. Otherwise it would begin on the thread
+/// pool at some time after the host's start, and a test could move its clock by hours before that.
 /// </summary>
 internal abstract class PromptService : BackgroundService
 {

@@ -23,7 +23,9 @@ internal sealed record Listing(string Name, Func<ServiceInstance, ServiceInstanc
     }
 }
 
-/// <summary>Registers a host after its web server has started. Its web server stops when callers have left it.</summary>
+/// <summary>
+/// Registers a host after its web server has started. Its web server stops when callers have left it.
+/// </summary>
 internal sealed class HostListings(IServiceProvider services, IEnumerable<Listing> listings, ServicePresence presence)
     : IHostedLifecycleService, IDisposable
 {

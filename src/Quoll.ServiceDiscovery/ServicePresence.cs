@@ -27,8 +27,8 @@ public sealed class ServicePresence
 
     /// <summary>
     /// Disables this host's instances, and then waits for <see cref="ZooKeeperDiscoveryOptions.LeaveDelay"/>, in which
-    /// callers learn of it. While no server is reachable, the call waits for one. Before the host's start, it returns at
-    /// once, and the host starts out of service.
+    /// callers learn of it. While no server is reachable, the call waits for one. Before the host's start, it returns
+    /// at once, and the host starts out of service.
     /// </summary>
     /// <returns>
     /// The host returns to service when all such handles are disposed of. A disposal waits until a server has that

@@ -154,7 +154,8 @@ public sealed class EndpointTests : IAsyncLifetime
     [Fact]
     public async Task Leaving_and_stopping_wait_for_the_callers_and_a_cancelled_leave_is_undone()
     {
-        _app.Services.GetRequiredService<IOptions<ZooKeeperDiscoveryOptions>>().Value.LeaveDelay = TimeSpan.FromHours(1);
+        _app.Services.GetRequiredService<IOptions<ZooKeeperDiscoveryOptions>>()
+            .Value.LeaveDelay = TimeSpan.FromHours(1);
         await _app.StartAsync();
         await UntilListedAsync("orders", true);
         using CancellationTokenSource endOfLeave = new(), endOfStop = new();

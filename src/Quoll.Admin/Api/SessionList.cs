@@ -42,7 +42,8 @@ internal sealed class SessionList(PeerLoop loop, RecipeFinder recipes, OtherServ
         var chosen = ids is [] ? $"like={like}" : $"ids={string.Join(',', ids)}";
         var question = $"clients?{chosen}&sort={sort}&limit={query.Limit}";
         var (answers, unasked) = await others.AskAsync(question, identities, PeerJson.Default.SessionsAnswer, stop);
-        var all = answers.SelectMany(each => each.Answer.Sessions, (each, session) => session with { Server = each.Server })
+        var all = answers
+            .SelectMany(each => each.Answer.Sessions, (each, session) => session with { Server = each.Server })
             .Concat(own.Sessions).ToList();
         var total = unlisted + own.Total + answers.Sum(each => each.Answer.Total);
         return new SessionsAnswer(

@@ -72,14 +72,16 @@ internal sealed class WorkReader(ZnodeReader znodes, TreeQuestions tree)
         });
     }
 
-    private static QueueItemAnswer WithData(Introspection about, QueuePaths queue, QueueItemAnswer item, ApiRequest asked)
+    private static QueueItemAnswer WithData(
+        Introspection about, QueuePaths queue, QueueItemAnswer item, ApiRequest asked)
     {
         var node = about.Tree.Find(Encoding.UTF8.GetBytes(queue.Item(item.Name)));
         if (node == 0 || !about.MayUse(node, Permissions.Read, asked.Identities))
             return item;
         var data = about.Tree.DataOf(node);
         var start = Encoding.UTF8.GetString(data[..Math.Min(data.Length, BytesShown)]);
-        return item with { Since = about.Tree.StatOf(node).Ctime, Text = data.Length > BytesShown ? $"{start}…" : start };
+        var text = data.Length > BytesShown ? $"{start}…" : start;
+        return item with { Since = about.Tree.StatOf(node).Ctime, Text = text };
     }
 
     private static ApiException NoWork(string path) => new(

@@ -39,7 +39,8 @@ internal sealed record ClientConfiguration(Func<SslClientAuthenticationOptions>?
         }
 
         var kerberosFile = settings.TryGetValue(SaslKeys.KerberosFile, out var named) ? SaslKeys.PathOf(named.Value) : null;
-        return new ClientConfiguration(ReadTls(settings, callsOnlyServers), new ClientLogin(settings).Read(), kerberosFile);
+        return new ClientConfiguration(
+            ReadTls(settings, callsOnlyServers), new ClientLogin(settings).Read(), kerberosFile);
     }
 
     /// <summary>Reads a truth value; null if the key is not set.</summary>
@@ -79,7 +80,8 @@ internal sealed record ClientConfiguration(Func<SslClientAuthenticationOptions>?
         return file.Entries.Select(entry => new Setting(ConfigKeys.Canonical(entry.Key), entry.Value, path, entry.Line));
     }
 
-    private static Func<SslClientAuthenticationOptions>? ReadTls(Dictionary<string, Setting> settings, bool callsOnlyServers)
+    private static Func<SslClientAuthenticationOptions>? ReadTls(
+        Dictionary<string, Setting> settings, bool callsOnlyServers)
     {
         // Java's client would connect without TLS, and send passwords in clear. Flags may be those of a server.
         var isOn = FlagIn(settings, "client.secure");

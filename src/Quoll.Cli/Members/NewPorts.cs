@@ -41,7 +41,8 @@ internal static class NewPorts
             .Except(before.Members.Values.SelectMany(PortsOf));
         var added = ports.Where(port => !own.Contains(port.Number))
             .Select(port => $"{Member.InBrackets(port.Host)}:{port.Number}").ToList();
-        var answers = await Task.WhenAll(added.Select(port => new FourLetterWord(Tls: null).AskAsync(port, null, stop)));
+        var answers = await Task.WhenAll(
+            added.Select(port => new FourLetterWord(Tls: null).AskAsync(port, null, stop)));
         return added.Where((_, index) => answers[index].Contact == Contact.Answered).Select(port => (moved.Id, port));
     }
 

@@ -61,7 +61,8 @@ internal sealed class RestartGuide(Invocation invocation, TimeSpan timeout)
             return;
         await RequireWholeAsync(before, mayHaveStopped: id);
         Say(steps(old));
-        if (await States.UntilAsync(timeout, async () => ProblemIn(await States.AskAsync(before, after))) is { } problem)
+        var problem = await States.UntilAsync(timeout, async () => ProblemIn(await States.AskAsync(before, after)));
+        if (problem is not null)
             throw Stop(problem);
 
         string? ProblemIn(ChangedMembers now) => now.IfOldRuns(id) ?? problemOf(address, now.New.GetValueOrDefault(id));

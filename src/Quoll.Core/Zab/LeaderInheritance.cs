@@ -12,7 +12,9 @@ internal sealed class LeaderInheritance(Ensemble ensemble, LeaderInfo? master)
     private AclInheritance? _received;
     private int _unconfirmed;
 
-    /// <summary>Null under Apache's server. A Quoll server that does not say is taken to have this one's value.</summary>
+    /// <summary>
+    /// Null under Apache's server. A Quoll server that does not say is taken to have this one's value.
+    /// </summary>
     public AclInheritance? Value => master is { OffersInheritance: false } ? ensemble.InheritAcls() : _received;
 
     public void Ask(Link link)

@@ -373,7 +373,8 @@ internal abstract class LearnerMaster(Ensemble ensemble, ILearnerRequests reques
     private void SendInheritance(LearnerHandler learner)
     {
         if (learner.UnconfirmedInheritance++ is not null)
-            Ensemble.Peers.Send(learner.Link, PacketType.InheritAcls, default, Encoding.UTF8.GetBytes($"{InheritAcls}"));
+            Ensemble.Peers.Send(
+                learner.Link, PacketType.InheritAcls, default, Encoding.UTF8.GetBytes($"{InheritAcls}"));
     }
 
     // Before its promise, a learner asks for the values. Later it confirms each.

@@ -218,8 +218,8 @@ public sealed class ApiChangeTests : IAsyncLifetime
         await _client.CreateAsync("/app", "good");
         await _client.CreateAsync("/app/live", "a", CreateMode.Ephemeral);
         var since = $"0x{(await _client.SetAsync("/app", "wrong")).Mzxid:x}";
-        await _client.CommitAsync(new Transaction().Delete("/app/live")
-            .Create("/app/live", "b"u8.ToArray(), new CreateOptions { Mode = CreateMode.Ephemeral, Acl = AclEntry.ReadOnly }));
+        var readOnly = new CreateOptions { Mode = CreateMode.Ephemeral, Acl = AclEntry.ReadOnly };
+        await _client.CommitAsync(new Transaction().Delete("/app/live").Create("/app/live", "b"u8.ToArray(), readOnly));
         _api.User = "digest ann:secret";
         var until = (await _api.GetAsync($"difference?below=/app&since={since}")).GetProperty("until").GetString();
 

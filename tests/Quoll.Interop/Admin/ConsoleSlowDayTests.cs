@@ -61,7 +61,8 @@ public sealed class ConsoleSlowDayTests(ConsoleCopy copy)
 
         await UntilSuspectsAsync("2");
 
-        Task UntilSuspectsAsync(string ids) => Deadline.UntilAsync(Recipes.Faults.WaitTimeout, $"'{ids}' may be down", async () =>
+        Task UntilSuspectsAsync(string ids) =>
+            Deadline.UntilAsync(Recipes.Faults.WaitTimeout, $"'{ids}' may be down", async () =>
             (await api.GetAsync("overview")).GetProperty("servers").EnumerateArray()
             .Where(each => $"{each.GetProperty("why")}".Contains("may be down", StringComparison.Ordinal))
             .Aggregate("", (all, each) => $"{all}{each.GetProperty("id")}") == ids);

@@ -57,6 +57,7 @@ public sealed class FullVoterTests
         full.Begin();
         await full.UntilSaidAsync("the transaction log disk is full");
 
-        Assert.Contains($"{full.Address} has a full disk", string.Concat((await shell.RunAsync("doctor", "--all")).Printed));
+        Assert.Contains(
+            $"{full.Address} has a full disk", string.Concat((await shell.RunAsync("doctor", "--all")).Printed));
     }
 }

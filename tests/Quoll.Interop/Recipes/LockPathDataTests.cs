@@ -74,7 +74,8 @@ public sealed class LockPathDataTests
 
     [Theory]
     [EachServer]
-    public async Task A_contender_that_joins_after_a_note_was_cleared_keeps_its_data_and_deletes_no_path(ServerKind kind)
+    public async Task A_contender_that_joins_after_a_note_was_cleared_keeps_its_data_and_deletes_no_path(
+        ServerKind kind)
     {
         await using var server = await StartAsync(kind);
         await using var client = await ZooKeeperClient.ConnectAsync(server.Address);

@@ -30,7 +30,8 @@ public sealed class SearchClusterTests(RecipeServers servers) : IDisposable
         var (web, address) = await StartWebAsync(zookeeper);
         var complete = await AssertAnswerAsync(address, "mona");
 
-        var rebuilds = Task.WhenAll(first.ExpectAsync("a has rebuilt part 1"), second.ExpectAsync("b has rebuilt part 1"));
+        var rebuilds = Task.WhenAll(
+            first.ExpectAsync("a has rebuilt part 1"), second.ExpectAsync("b has rebuilt part 1"));
         while (!rebuilds.IsCompleted)
             Assert.Equal(complete, $"{(await AskAsync(address))["hits"]}");
         await rebuilds;

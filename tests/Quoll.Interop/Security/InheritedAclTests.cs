@@ -76,7 +76,8 @@ public sealed class InheritedAclTests
     public async Task A_client_below_a_hidden_acl_notices_that_the_key_was_turned_on()
     {
         await using var server = await StartAsync();
-        await new InProcessShell(server.Address).DoAsync("create /app x ip:127.0.0.0/8:cdrw,auth::a --auth digest:bo:pw");
+        await new InProcessShell(server.Address)
+            .DoAsync("create /app x ip:127.0.0.0/8:cdrw,auth::a --auth digest:bo:pw");
         await using var client = await LogInAsync(server);
         await Assert.ThrowsAsync<NoAuthException>(() => client.CreateAsync("/app/a").AsTask());
 
@@ -91,7 +92,8 @@ public sealed class InheritedAclTests
     {
         await using var server = await ServerProcess.StartAsync(kind, Key);
         await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
-        await client.CreateAsync("/app", "", new CreateOptions { Acl = [Owner with { Permissions = Permissions.Create }] });
+        await client.CreateAsync(
+            "/app", "", new CreateOptions { Acl = [Owner with { Permissions = Permissions.Create }] });
         await client.CreateAsync("/app/lock", default, CreateMode.Ephemeral);
 
         var failure = await Record.ExceptionAsync(() => client.DeleteAsync("/app/lock").AsTask());

@@ -59,7 +59,8 @@ public sealed class NewAclTableTests
         var console = new ShellConsole(TextWriter.Null, TextWriter.Null, TextReader.Null, isTerminal: false);
         await using var shell = new ShellContext(new ShellSettings(), console);
         var api = JsonElement.Parse(await File.ReadAllTextAsync($"{NewUser.Root}/docs/reference/openapi.json"));
-        var requests = api.GetProperty("paths").EnumerateObject().Where(path => path.Value.TryGetProperty("post", out _))
+        var requests = api.GetProperty("paths").EnumerateObject()
+            .Where(path => path.Value.TryGetProperty("post", out _))
             .Select(path => $"api/{path.Name.Split('/')[3]}");
 
         Assert.Empty(CommandList.All(shell).Select(command => command.Name).Concat(requests)

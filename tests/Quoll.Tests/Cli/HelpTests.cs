@@ -39,7 +39,8 @@ public sealed class HelpTests
     public async Task Help_is_no_mistake_although_the_commands_arguments_are_missing()
     {
         using var signals = new EndSignals();
-        Assert.Equal(ExitCode.Clean, await CommandRunner.RunAsync(QuollCommand.Create(signals), ["get", "--help"], signals.Stop));
+        Assert.Equal(ExitCode.Clean,
+            await CommandRunner.RunAsync(QuollCommand.Create(signals), ["get", "--help"], signals.Stop));
     }
 
     private static string HelpOf(RootCommand root, params string[] words)

@@ -56,7 +56,8 @@ public sealed class InitChangeTests : InitScratch
 
         Run(0);
 
-        string[] versions = [Text("ca.pem"), "old", Text("servers/zk1/server.pem"), config, Text("servers/zk1/zoo.cfg")];
+        string[] versions =
+            [Text("ca.pem"), "old", Text("servers/zk1/server.pem"), config, Text("servers/zk1/zoo.cfg")];
         Assert.Equal(versions.Order(), Earlier("*").Order());
         Assert.Equal(config.ReplaceLineEndings("\n"), Text("servers/zk1/zoo.cfg"));
         Assert.Equal(Text("servers/zk2/install.sh"), Text("servers/zk1/install.sh"));

@@ -26,7 +26,8 @@ public sealed class LeaseTests
         var callbacks = new Callbacks(NullLogger.Instance, hasThreads ? CallbackPlace.OwnThreads : CallbackPlace.Pool);
         for (var round = 0; round < 300; round++)
         {
-            var session = new ZooKeeperSession(1, [], TimeSpan.Zero, TimeSpan.Zero, TimeProvider.System, Stopwatch.GetTimestamp())
+            var session = new ZooKeeperSession(
+                1, [], TimeSpan.Zero, TimeSpan.Zero, TimeProvider.System, Stopwatch.GetTimestamp())
             {
                 Callbacks = callbacks,
             };

@@ -119,7 +119,8 @@ public sealed class ReadWindowTests : IAsyncLifetime
     [Fact]
     public async Task A_reply_that_waits_for_the_pool_does_not_shrink_the_window()
     {
-        var answered = new TaskCompletionSource<IThreadPoolWorkItem>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var answered = new TaskCompletionSource<IThreadPoolWorkItem>(
+            TaskCreationOptions.RunContinuationsAsynchronously);
         await using var client = _zk.CreateClient(options => options with
         {
             Schedule = item => (item is GetRequest ? answered.SetResult : options.Schedule!)(item),

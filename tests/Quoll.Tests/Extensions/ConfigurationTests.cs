@@ -269,7 +269,8 @@ public sealed class ConfigurationTests : IDisposable
         if (!isServerUp)
             await zk.Servers[0].StopAsync();
         ConcurrentQueue<string> lines = [];
-        using var logs = LoggerFactory.Create(logging => logging.AddFakeLogging(fake => fake.OutputSink = lines.Enqueue));
+        using var logs = LoggerFactory.Create(logging =>
+            logging.AddFakeLogging(fake => fake.OutputSink = lines.Enqueue));
 
         Assert.Throws<InvalidOperationException>(() => Read(zk, SettingsSnippets.Check, logs: logs));
 
@@ -305,13 +306,15 @@ public sealed class ConfigurationTests : IDisposable
         await client.PutAsync("/config/Empty", "\uFEFF");
         await client.PutAsync("/config/colour", "red");
         ConcurrentQueue<string> lines = [];
-        using var logs = LoggerFactory.Create(logging => logging.AddFakeLogging(fake => fake.OutputSink = lines.Enqueue));
+        using var logs = LoggerFactory.Create(logging =>
+            logging.AddFakeLogging(fake => fake.OutputSink = lines.Enqueue));
 
         using var configuration = (ConfigurationRoot)Read(zk, logs: logs);
 
         Assert.Equal(("JPY", null), (configuration["Currency"], configuration["Empty"]));
         var (ignored, used) = configuration["Colour"] == "red" ? ("Colour", "colour") : ("colour", "Colour");
-        Assert.Contains(lines, line => Regex.IsMatch(line, $"/config/{ignored} was not .* /config/{used} gives the same"));
+        Assert.Contains(lines, line =>
+            Regex.IsMatch(line, $"/config/{ignored} was not .* /config/{used} gives the same"));
     }
 
     [Fact]

@@ -181,7 +181,8 @@ public sealed class QueueOperatingTests : QueueScene
         }
         else
         {
-            await Admin.PutAsync(why == "name is in use" ? $"{Mail}/entries/{NameOf(0)}" : $"{Mail}/dead/attempts/{letter}",
+            await Admin.PutAsync(
+                why == "name is in use" ? $"{Mail}/entries/{NameOf(0)}" : $"{Mail}/dead/attempts/{letter}",
                 """{"attempts":1}""");
         }
 

@@ -68,7 +68,8 @@ public sealed class QueueVerdictTests : QueueScene
         {
             ShouldListenTo = source => source.Name == Telemetry.Name,
             Sample = (ref options) => options.Tags?.ToDictionary() is { } tags
-                && tags.GetValueOrDefault("messaging.destination.name") is Traced && tags.ContainsKey("messaging.message.id")
+                && tags.GetValueOrDefault("messaging.destination.name") is Traced
+                && tags.ContainsKey("messaging.message.id")
                 ? ActivitySamplingResult.AllData
                 : ActivitySamplingResult.None,
             ActivityStopped = span =>

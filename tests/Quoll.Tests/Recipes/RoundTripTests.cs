@@ -99,7 +99,8 @@ public sealed class RoundTripTests : LoopScene
     {
         var path = string.Concat(Enumerable.Repeat("/a", depth));
 
-        Assert.Equal(5, Count(() => Client.CreateAsync(path, "", new CreateOptions { CreatesParents = true }).AsTask()));
+        Assert.Equal(
+            5, Count(() => Client.CreateAsync(path, "", new CreateOptions { CreatesParents = true }).AsTask()));
     }
 
     private Task<TransactionResult[]> FillAsync(int count) => Admin.CommitAsync(Enumerable.Range(0, count)

@@ -111,7 +111,8 @@ public sealed class InheritanceReportTests
     {
         var ensemble = KeepingEnsemble.Serves(options =>
             options with { InheritAcls = Parse(rootsOf(options.ServerId)), FollowersServeObservers = followersServe });
-        Assert.Equal(ErrorCode.Ok, ensemble.Ask(ensemble.Client(3), Ask.Create("/app", "", CreateMode.Persistent, Owner)));
+        Assert.Equal(
+            ErrorCode.Ok, ensemble.Ask(ensemble.Client(3), Ask.Create("/app", "", CreateMode.Persistent, Owner)));
         return ensemble;
     }
 
