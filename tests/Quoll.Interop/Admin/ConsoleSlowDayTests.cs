@@ -1,7 +1,5 @@
 using Quoll.Client;
-using Quoll.Interop.Clients;
 using Quoll.Interop.Ensembles;
-using Quoll.Interop.Recipes;
 using Quoll.Interop.Servers;
 using Quoll.Recipes;
 
