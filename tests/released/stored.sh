@@ -420,7 +420,8 @@ write_delay_and_pause() {
 # The delayed item is the older one, so a consumer that ignored the delay would print it first.
 check_delay_and_pause() {
   start delay
-  delayed_item | diff delay.txt -
+  # Before, the state of such an item was "failing"; the changelog has the step.
+  delayed_item | diff <(sed s/failing/delayed/ delay.txt) -
   is_paused
   ask queue /queue --resume
   if is_paused; then echo "the pause has not ended" >> log; return 1; fi

@@ -81,7 +81,7 @@ public sealed class ApiEnsembleTests : IAsyncLifetime
     public async Task A_silent_server_is_named_and_is_asked_again_when_it_is_back()
     {
         Second.Suspend();
-        await UntilUnaskedAsync(Second, "timed out after 2 s");
+        await UntilUnaskedAsync(Second, "it accepted the connection, but timed out after 2 s");
         Second.Resume();
 
         await FindAsync("ensemble", "servers", each => Text(each, "server") == Second.Address);

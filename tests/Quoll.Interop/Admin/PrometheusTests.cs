@@ -164,12 +164,17 @@ public sealed partial class PrometheusTests : IDisposable
     private async Task UntilAllHaveValuesAsync(string[] except)
     {
         var alerts = Alerts().ExceptBy([.. except, "NoServerFound", "BackupsHaveEnded"], alert => alert.Key)
-            .Select(alert => Comparison().Replace(alert.Value, "$0bool ", count: 1));
+            .SelectMany(alert => alert.Key == "DiskFillsUp" ? SidesOf(alert.Value) : [alert.Value])
+            .Select(query => Comparison().Replace(query, "$0bool ", count: 1));
         foreach (var query in QueriesOf(Repository("dashboard.json"), "quoll").Concat(alerts))
             await UntilAsync(query, results => results > 0);
         foreach (var query in QueriesOf(Repository("dashboard.json"), "another"))
             await UntilAsync(query, results => results == 0);
     }
+
+    // A disk with room is excused, and so has no result. The exception must have one whatever this machine's disk has.
+    private static string[] SidesOf(string alert) =>
+        alert.Replace(" >= ", " >= 0 * ", StringComparison.Ordinal).Split(" unless ");
 
     private Task UntilFiringAsync(string names, int count) =>
         UntilAsync($"ALERTS{{alertname=~\"{names}\",alertstate=\"firing\"}}", results => results == count);

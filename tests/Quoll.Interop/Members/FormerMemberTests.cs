@@ -34,7 +34,8 @@ public sealed class FormerMemberTests : IAsyncDisposable
         foreach (var command in (string[])["! quoll doctor", $"quoll doctor {Servers[2].ConfigFile} || true"])
         {
             var dropped = await AsAdminAsync(command);
-            Assert.Matches($"{Servers[2].Address} does not answer.*\n.*Do not start it", dropped);
+            var named = $"({Servers[2].Address} does not answer|does not answer.* holds for {Servers[2].Address})";
+            Assert.Matches($"{named}.*\n.*Do not start it", dropped);
             Assert.DoesNotMatch("and start it|Start the missing", dropped);
         }
     }

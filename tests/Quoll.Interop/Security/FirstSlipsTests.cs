@@ -172,7 +172,7 @@ public sealed class FirstSlipsTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_admin_sees_the_users_only_in_a_terminal_or_in_JSON()
+    public async Task The_admin_sees_the_users_and_a_script_gets_them_in_the_last_column()
     {
         await _ensemble.StartAsync("app");
         await using var client = await ZooKeeperClient.ConnectAsync(_ensemble.OptionsOf("app"), Stop);
@@ -181,8 +181,9 @@ public sealed class FirstSlipsTests : IAsyncDisposable
 
         var listed = JsonElement.Parse(await _ensemble.RunAsAsync("admin", "quoll sessions -o json"));
         Assert.Contains(listed.EnumerateArray(), each => each.Text("user") == "CN=app");
-        Assert.DoesNotMatch("CN=|Warning", await _ensemble.RunAsAsync(
-            "admin", "quoll sessions; quoll top --count 1; quoll put /piped secret"));
+        var piped = await _ensemble.RunAsAsync("admin", "quoll sessions; quoll top --count 1; quoll put /piped secret");
+        Assert.Matches("(?m) CN=app$", piped);
+        Assert.DoesNotMatch(@"CN=\S+ +\S|Warning", piped);
         await Deadline.UntilAsync(Patience, "the user of a busy path", async () =>
         {
             await Task.WhenAll(Enumerable.Range(0, 50).Select(async _ => await client.GetAsync("/app")));

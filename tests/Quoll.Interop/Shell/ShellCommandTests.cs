@@ -117,7 +117,7 @@ public sealed class ShellCommandTests(RecipeServers servers)
 
         Assert.Equal([$"5 znodes were written to {file}"], await shell.DoAsync("export", "/app", "-f", file));
         Assert.Equal(
-            ["The missing parent /other will be created with the default ACL.", "5 znodes were read"],
+            ["The missing parent /other will be created, as by put.", "5 znodes were read"],
             await shell.DoAsync("import", "/other/place", "-f", file));
         Assert.Empty(await shell.DoAsync("diff", "/app", "/other/place"));
         Assert.Equal(["00ff80"], await shell.DoAsync("get", "--bytes", "hex", "/other/place/bytes"));
