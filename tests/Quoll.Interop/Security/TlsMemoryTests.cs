@@ -21,10 +21,10 @@ public sealed class TlsMemoryTests : IDisposable
     }
 
     [Theory]
-    [InlineData("none", 0, 63)]
-    [InlineData("none", 140, 63)]
-    [InlineData("need", 0, 64)]
-    [InlineData("need", 140, 204)]
+    [InlineData("none", 0, 46)]
+    [InlineData("none", 140, 46)]
+    [InlineData("need", 0, 47)]
+    [InlineData("need", 140, 187)]
     public async Task A_client_counts_with_the_CAs_that_are_named_to_it(string demand, int others, int kilobytes)
     {
         _authority.TrustOthers(others);
@@ -47,7 +47,7 @@ public sealed class TlsMemoryTests : IDisposable
 
         await client.ExpectAsync("ok watches");
 
-        await UntilUsedAsync("connections", 69);
+        await UntilUsedAsync("connections", 52);
     }
 
     [Fact, Keys("tlsConnectionSizeInKb")]
@@ -111,7 +111,7 @@ public sealed class TlsMemoryTests : IDisposable
         await using var server = await StartAsync("ssl.clientAuth=none");
         var modest = await OpenAsync(key: null);
 
-        await BeginRecordsAsync(460);
+        await BeginRecordsAsync(600);
 
         await server.UntilSaidAsync("its request needs a buffer");
         await modest.DoAsync(Ask.SetData("/", new byte[1_000]));
