@@ -1,9 +1,8 @@
 #!/bin/bash
 # Runs ClickHouse's own client against three Quoll servers, with clickHouseExtensions off and on, and kills the leader
 # meanwhile. Prints the medians of all rounds as Markdown.
-#   bench/clickhouse.sh [--quick] [--write]
-# Installs chdb (600 MB) with npm, unless CHDB names a directory with it in node_modules. --write updates the tables in
-# docs/internals/benchmarks.md.
+#   bench/clickhouse.sh [--quick]
+# Installs chdb (600 MB) with npm, unless CHDB names a directory with it in node_modules.
 cd "$(dirname "$0")/.."
 . bench/lib.sh
 . bench/servers.sh
@@ -12,7 +11,6 @@ rounds=5
 for option in "$@"; do
   case $option in
     --quick) quick=1 rounds=1 ;;
-    --write) write=1 ;;
     *) echo "no such option: $option" >&2; exit 2 ;;
   esac
 done
@@ -62,4 +60,4 @@ for _ in $(seq "$rounds"); do
   run_round false
   run_round true
 done
-publish_output clickhouse table
+publish_output - table

@@ -1,16 +1,15 @@
 #!/bin/bash
 # Compares how ensembles of Quoll and of Apache ZooKeeper handle the loss of a server. Prints Markdown.
 #   bench/ensemble.sh [options of lib.sh] [part...]
-# Parts, the first two by default:
+# Parts, the first by default:
 #   disturbance      the effect of each fault on Curator applications, once for each of --starts
-#   large            failover and rejoining with a million znodes
 #   disturbance-tls  disturbance with TLS, local sessions and an observer
 #   steady           needless elections of Quoll in an hour of full load and stalling disks
 cd "$(dirname "$0")/.."
 . bench/lib.sh
 . bench/servers.sh
-parse_arguments "disturbance large disturbance-tls steady" "$@"
-default_to disturbance large
+parse_arguments "disturbance disturbance-tls steady" "$@"
+default_to disturbance
 million=$((quick ? 10000 : 1000000))
 
 # Starts three voters and an observer, with local sessions, and with TLS for clients and between the servers.
@@ -25,11 +24,10 @@ begin_with_tls() { # kind
   await_all "$1"
 }
 
-restart() { # server: sets $took to the milliseconds until it is in sync
+restart() { # server
   [ -z "${pid[$1]:-}" ] || kill_one "$1"
   launch "$1"
   await_mode "$1" follower
-  took=$((($(date +%s%N) - began) / 1000000))
 }
 
 # Unlike a restart, this keeps a JVM warm.
@@ -67,8 +65,6 @@ disturb() { # kind event [tls]: notes what Curator's applications notice, and br
   await_all "$kind"
 }
 
-runs() { if [ "$rounds" = 1 ]; then echo "one run"; else echo "medians of $rounds"; fi; }
-
 side_by_side() { # event field
   local kind
   for kind in "${kinds[@]}"; do
@@ -102,31 +98,6 @@ disturbance() { # [tls]
     cells=()
     for name in deposed failed longest_ms unanswered; do cells+=("$(side_by_side "$event" "$name")"); done
     row "$event" "${cells[@]}"
-  done
-}
-
-large() {
-  local kind line victim lost
-  heading "$million znodes, $(runs)" "leader killed, until a write succeeds" "sessions lost in all" \
-    "from its restart until it is in sync" "the same with an empty disk, one run"
-  for kind in "${kinds[@]}"; do
-    begin_all "$kind"
-    fill "$kind-$(leader_of "$kind")" "$million" > /dev/null
-    lost=0
-    for _ in $(seq "$rounds"); do
-      warm_up_all "$kind" failover
-      line=$(python3 bench/failover.py "$(pids_of "$kind")" "$(ports_of "$kind")")
-      victim=$kind-$(field "$line" leader)
-      lost=$((lost + $(field "$line" expired)))
-      restart "$victim"
-      note "$kind" large <<< "$line rejoin_ms=$took"
-    done
-    kill_one "$victim"
-    rm -r "$work/$victim/data/version-2"
-    restart "$victim"
-    row "$(name_of "$kind")" "$(of "$kind" large ms) ms" "$lost" "$(calc "$(of "$kind" large rejoin_ms) / 1000") s" \
-      "$(calc "$took / 1000") s"
-    end_all "$kind"
   done
 }
 
@@ -170,7 +141,6 @@ for part in "${named[@]}"; do
   say "$part"
   case $part in
     disturbance) publish_output disturbance disturbance ;;
-    large) publish_output failover-large large ;;
     disturbance-tls) publish_output - disturbance tls ;;
     steady) publish_output - steady ;;
   esac

@@ -1,7 +1,7 @@
 # Functions for the other scripts: build, start and stop the servers, and write tables into the page.
 # Source it in the repository's root. If QUOLL names a program, the scripts measure it and do not build Quoll.
-# A kind is stub, apache, quoll, secure (Quoll with sslQuorum), or embedded (Quoll inside an application). Apache's
-# server is the 3.9 that APACHE_39_CLASSPATH names, with Netty, or else Debian's package.
+# A kind is stub, apache or quoll. Apache's server is the 3.9 that APACHE_39_CLASSPATH names, with Netty, or else
+# Debian's package.
 # The kinds baseline, control and current are the builds of Quoll that pairs.sh compares.
 # A server has the name of its kind; in an ensemble, its number follows, as in quoll-2.
 #
@@ -121,12 +121,11 @@ circumstances() {
     "Quoll ${version%+*}${quick:+; a quick run}._"
 }
 
-name_of() { case $1 in stub) echo stub ;; secure) echo 'Quoll with `sslQuorum`' ;; *) echo "${1^}" ;; esac; }
+name_of() { case $1 in stub) echo stub ;; *) echo "${1^}" ;; esac; }
 
 configure() { # server [setting...]: sets ${port[..]}
   local home=$work/$1 kind=${1%-*} number=0
-  local -A first_port=([stub]=29100 [apache]=29200 [secure]=29400 [quoll]=29600 [embedded]=29800
-    [baseline]=29450 [control]=29500 [current]=29550)
+  local -A first_port=([stub]=29100 [apache]=29200 [quoll]=29600 [baseline]=29450 [control]=29500 [current]=29550)
   [ "$1" = "$kind" ] || number=${1#*-}
   port[$1]=$((first_port[$kind] + number))
   mkdir -p "$home"
@@ -139,14 +138,11 @@ debian_jars() { printf '/usr/share/java/%s.jar\n' "$@" | paste -sd:; }
 
 apache_classes() { echo "${APACHE_39_CLASSPATH:-$(debian_jars zookeeper slf4j-simple netty-codec)}"; }
 
-launch() { # a configured server, then options for a stub or an application: sets ${pid[..]} and $began
+launch() { # a configured server, then options for a stub: sets ${pid[..]} and $began
   local home=$work/$1 kind=${1%-*} command
   case $kind in
     stub) command=("$work/bin/stub" -s 100 -d "${@:2}" "${port[$1]}" "$home/log") ;;
-    quoll | secure | baseline | control | current) command=("$quoll" serve "$home/zoo.cfg") ;;
-    embedded)
-      command=("${QUOLL_EMBEDDED_HOST:-artifacts/bin/Quoll.EmbeddedHost/release/Quoll.EmbeddedHost}" "${@:2}"
-        "--Quoll:file=$home/zoo.cfg" "--urls=http://unix:$home/app.sock" "--contentRoot=$work/bin") ;;
+    quoll | baseline | control | current) command=("$quoll" serve "$home/zoo.cfg") ;;
     apache)
       command=(java "-Xmx${HEAP:-2g}" "${java_options[@]}" -cp "$(apache_classes)"
         org.apache.zookeeper.server.quorum.QuorumPeerMain "$home/zoo.cfg") ;;
@@ -162,19 +158,26 @@ give_up_on() { # server reason
   exit 1
 }
 
-start() { # kind [path that must be read]: sets $ready to the milliseconds that it took, and $resident
+start() { # kind [path that must be read]: sets $ready to the milliseconds that it took
   local line
   configure "$1"
   launch "$1"
   line=$(scale "$1" ready -p "${2:-/}" -b "$began") || give_up_on "$1" "did not start"
   ready=$(field "$line" ms)
-  resident=$(field "$line" rss_kb)
 }
 
 stop() {
   kill "${pid[$1]}"
   wait "${pid[$1]}" 2>/dev/null || true
   unset "pid[$1]"
+}
+
+proxy_port=29189   # the next port is its meter's
+
+start_proxy() { # milliseconds one way: starts a proxy in front of the server quoll
+  "${dotnet_benchmarks[@]}" client "127.0.0.1:${port[quoll]}" proxy "$proxy_port" "$1" &
+  pid[proxy]=$!
+  until (: < "/dev/tcp/127.0.0.1/$proxy_port") 2> /dev/null; do kill -0 "${pid[proxy]}"; sleep 0.1; done
 }
 
 forget() { rm -rf "${work:?}/$1"; }
@@ -245,10 +248,6 @@ ratios() { # kind kind load field
     awk '{ printf "%f\n", $1 / $2 }'
 }
 
-paired() { ratios "$@" | median; } # kind kind load field
-
-ratio() { calc "$(paired "$@")" "%.1f ×"; } # kind kind load field
-
 # Prints the median of the numbers on standard input, and their range if they differ, as in "2.4 (2.1 to 2.5)".
 with_range() { # [format [divisor]]
   sort -n | awk -v format="${1:-%.0f}" -v divisor="${2:-1}" '
@@ -259,11 +258,11 @@ with_range() { # [format [divisor]]
 range_of() { field "$(cat "$work/$1.$2.lines")" "$3" | with_range "${@:4}"; } # as for "of", then as for with_range
 
 # Each start counts with the median of its rounds' ratios.
-range_of_ratios() { # kind kind load field [format]
+range_of_ratios() { # kind kind load field
   local of_start
   ratios "$@" | xargs -n "$rounds" | while read -r of_start; do
     median <<< "${of_start// /$'\n'}"
-  done | with_range "${5:-%.1f}"
+  done | with_range %.1f
 }
 
 count_of_starts() { if [ "$starts" = 1 ]; then echo "one start"; else echo "$starts starts"; fi; }

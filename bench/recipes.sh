@@ -10,7 +10,6 @@ kinds=(quoll) rounds=1 seconds=2
 loads=(lock election read-write semaphore counter queue partitions cache discovery workers)
 parse_arguments "${loads[*]}" "$@"
 default_to "${loads[@]}"
-proxy_port=29189   # the next port is its meter's
 clients=(quoll curator kazoo)
 declare -A usual_size=([queue]=100 [partitions]=16 [cache]=100 [discovery]=10)
 # In kazoo 2.8, a reader also waits for the writers behind it, and so for ever.
@@ -53,9 +52,7 @@ plan() { # client seconds load...
 measure() { # milliseconds one way, seconds, load...
   local client name line
   [ -n "$(plan quoll "${@:2}")" ] || return 0
-  "${dotnet_benchmarks[@]}" client "127.0.0.1:${port[quoll]}" proxy "$proxy_port" "$1" &
-  pid[proxy]=$!
-  until (: < "/dev/tcp/127.0.0.1/$proxy_port") 2> /dev/null; do kill -0 "${pid[proxy]}"; sleep 0.1; done
+  start_proxy "$1"
   for client in "${clients[@]}"; do
     for _ in $(seq "$rounds"); do plan "$client" "${@:2}"; done | run_client "$client" |
       while read -r name line; do note "$name" "$client" <<< "$line"; done

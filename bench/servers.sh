@@ -69,8 +69,8 @@ addresses_of() { ports_of "$1" | sed 's/[0-9]\+/127.0.0.1:&/g'; }
 
 # The first session goes to the leader, so that a lone session takes the same route in each ensemble.
 leader_first() { # kind: prints the names of its servers
-  local leader=1 i
-  [ "$1" = stub ] || leader=$(leader_of "$1")
+  local leader i
+  leader=$(leader_of "$1")
   for i in 0 1 2; do echo "$1-$(((${leader:?no server leads} - 1 + i) % 3 + 1))"; done
 }
 

@@ -1,13 +1,13 @@
 #!/bin/bash
 # Measures the shell's commands, and zkCli.sh where it has the same ones, on one server of each kind. Prints the medians as Markdown.
 #   bench/shell.sh [options of lib.sh] [part...]
-# Parts: get list archive cleanup; all by default. --write updates the tables in bench/README.md.
+# Parts: trips get list archive cleanup; all by default.
 cd "$(dirname "$0")/.."
 . bench/lib.sh
 rounds=5
-parse_arguments "get list archive cleanup" "$@"
+parse_arguments "trips get list archive cleanup" "$@"
 is_among apache "${kinds[@]}" || refuse "these tables need Apache's server"
-mapfile -t parts < <(named_or_all get list archive cleanup)
+mapfile -t parts < <(named_or_all trips get list archive cleanup)
 wide=$((quick ? 100 : 1000))   # an archive has the square of this number of znodes
 zkcli=/usr/share/zookeeper/bin/zkCli.sh
 
@@ -135,7 +135,49 @@ run_cleanup() {
   } | publish shell-cleanup
 }
 
+# Prints what has passed the proxy since the last call.
+meter() { { echo 1 >&3 && cat <&3; } 3<> "/dev/tcp/127.0.0.1/$((proxy_port + 1))"; }
+
+count_trips() { # command...
+  meter > /dev/null
+  "$@" > /dev/null
+  calc "$(field "$(meter)" trips)" %.0f
+}
+
+# Each program works on a tree of its own, and the commands run in this order.
+run_trips() {
+  local command znodes root cells kinds=(quoll) sizes=($((wide / 100)) $((wide / 10))) through=127.0.0.1:$proxy_port
+  local commands=("get ROOT" "ls -R ROOT" "find ROOT --name n0001" "export ROOT -f FILE" "import ROOT-b -f FILE"
+    "cp ROOT ROOT-c" "setAcl -R ROOT ip:127.0.0.1:cdrwa" "deleteall ROOT")
+  build_dotnet_benchmarks
+  start_proxy 2.5
+  for znodes in "${sizes[@]}"; do
+    archive "$znodes" 99 > "$work/trips.jsonl"
+    for root in quoll zkcli; do
+      "$quoll" import --server "$(at quoll)" "/$root-$znodes" -f "$work/trips.jsonl" > /dev/null
+    done
+  done
+  {
+    heading "round trips" "$((sizes[0] * 100)) znodes" "$((sizes[1] * 100)) znodes" "zkCli, $((sizes[0] * 100)) znodes"
+    for command in "${commands[@]}"; do
+      cells=()
+      for znodes in "${sizes[@]}"; do
+        root=${command//ROOT//quoll-$znodes}
+        root=${root/deleteall/deleteall --yes}
+        cells+=("$(count_trips "$quoll" ${root/FILE/$work/$znodes.jsonl} --server "$through")")
+      done
+      case $command in
+        get* | ls* | setAcl* | deleteall*)
+          cells+=("$(count_trips "$zkcli" -server "$through" ${command/ROOT//zkcli-${sizes[0]}})") ;;
+        *) cells+=(-) ;;
+      esac
+      row "\`${command%% ROOT*}\`" "${cells[@]}"
+    done
+  } | publish shell-trips
+  stop proxy
+}
+
 for part in "${parts[@]}"; do
-  warm_up "$part" "${pid[apache]}" load apache "${general_load[@]}"
+  [ "$part" = trips ] || warm_up "$part" "${pid[apache]}" load apache "${general_load[@]}"
   "run_$part"
 done

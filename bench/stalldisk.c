@@ -1,6 +1,5 @@
 /* Preloaded into a server, this library stalls its disk: a sync waits while the file exists that QUOLL_STALL names.
- * It appends a byte to that file, so that the benchmark can count the stalls that took effect.
- * With QUOLL_STALL_MS, each such sync waits for that many milliseconds instead. */
+ * It appends a byte to that file, so that the benchmark can count the stalls that took effect. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -17,14 +16,8 @@ int fdatasync(int fd)
         if (write(mark, ".", 1) != 1)
             abort();
         close(mark);
-        const char *milliseconds = getenv("QUOLL_STALL_MS");
-        if (milliseconds) {
-            for (int left = atoi(milliseconds); left > 0; left -= 10)
-                usleep(10000);
-        } else {
-            while (access(path, F_OK) == 0)
-                usleep(10000);
-        }
+        while (access(path, F_OK) == 0)
+            usleep(10000);
     }
     return (int)syscall(SYS_fdatasync, fd);
 }

@@ -16,7 +16,6 @@ static const char usage[] =
     "usage: zkscale COMMAND ADDRESS:PORT [-P PID] [-T SESSION_TIMEOUT_MS] [options]\n"
     "Prints one line of key=value pairs. CPU time and memory are those of the process PID.\n"
     "  ready -p PATH -b NANOSECONDS        the time until PATH exists, since NANOSECONDS of the wall clock\n"
-    "  watch -c SESSIONS -n PATHS          every session watches every path\n"
     "  leak -c SESSIONS -n PATHS           every session watches missing paths of its own, until it is killed\n"
     "  idle -c SESSIONS -t SECONDS         sessions that only ping, every third of their timeout\n";
 
@@ -32,7 +31,6 @@ static long started_at_nanoseconds;
 static const char *given_path = "/";
 
 static long errors;
-static int expected_error = NODE_EXISTS;
 
 /* ---- Sessions and requests ---- */
 
@@ -64,7 +62,7 @@ static int receive_replies(Connection *session) {
     const uint8_t *frame;
     while ((frame = next_frame(session)) != NULL) {
         replies++;
-        if (error_of(frame) != 0 && error_of(frame) != expected_error)
+        if (error_of(frame) != 0 && error_of(frame) != NO_NODE)
             errors++;
     }
     return replies;
@@ -80,26 +78,21 @@ static void ping(Connection *session) {
     flush_or_fail(session);
 }
 
-/* Requests of one kind, from several sessions at the same time. */
+/* Reads that set a watch, from several sessions at the same time. */
 typedef struct {
     Connection *sessions;
     int session_count;
     const char *root;
-    long each;   /* requests of a session */
-    long stride; /* the distance between the paths of two sessions; 0 if all use the same */
+    long each; /* requests of a session */
 } Batch;
 
-/* A read sets a watch. */
-static void add_request(const Batch *batch, enum Operation operation, int session, long index) {
+static void add_request(const Batch *batch, int session, long index) {
     char path[PATH_SIZE];
-    snprintf(path, sizeof path, "%s/n%07ld", batch->root, session * batch->stride + index);
-    if (operation == CREATE)
-        add_create(&batch->sessions[session], path, 0, PERSISTENT);
-    else
-        add_read(&batch->sessions[session], operation, path, true);
+    snprintf(path, sizeof path, "%s/n%07ld", batch->root, session * batch->each + index);
+    add_read(&batch->sessions[session], EXISTS, path, true);
 }
 
-static void run_batch(Batch batch, enum Operation operation) {
+static void run_batch(Batch batch) {
     enum { TOTAL_WINDOW = 200, LEAST_WINDOW = 20 };
     int window = TOTAL_WINDOW / batch.session_count;
     if (window < LEAST_WINDOW)
@@ -109,7 +102,7 @@ static void run_batch(Batch batch, enum Operation operation) {
         long to = from + window < batch.each ? from + window : batch.each;
         for (int session = 0; session < batch.session_count; session++) {
             for (long index = from; index < to; index++)
-                add_request(&batch, operation, session, index);
+                add_request(&batch, session, index);
             flush_or_fail(&batch.sessions[session]);
         }
         for (int session = 0; session < batch.session_count; session++)
@@ -160,30 +153,12 @@ static void measure_start(void) {
     printf("op=ready ms=%.0f rss_kb=%ld\n", nanoseconds / 1e6, resident_kilobytes_of(server_pid));
 }
 
-/* ---- watch ---- */
-
-static void create_with_children(Connection *writer, const char *root) {
-    add_create(writer, root, 0, PERSISTENT);
-    flush_or_fail(writer);
-    await_replies(writer, 1);
-    run_batch((Batch){.sessions = writer, .session_count = 1, .root = root, .each = count}, CREATE);
-}
-
-static void measure_watches(void) {
-    Connection *sessions = open_sessions(session_count);
-    Batch reads = {.sessions = sessions, .session_count = session_count, .root = "/watched", .each = count};
-    create_with_children(&sessions[0], reads.root);
-    run_batch(reads, EXISTS);
-    printf("op=watch watches=%ld rss_kb=%ld\n", session_count * count, resident_kilobytes_of(server_pid));
-}
-
 /* ---- leak ---- */
 
 static void leak_watches(void) {
-    Batch reads = {.session_count = session_count, .root = "/results/of/requests", .each = count, .stride = count};
+    Batch reads = {.session_count = session_count, .root = "/results/of/requests", .each = count};
     reads.sessions = open_sessions(session_count);
-    expected_error = NO_NODE;
-    run_batch(reads, EXISTS);
+    run_batch(reads);
     printf("op=leak watches=%ld\n", session_count * count);
     fflush(stdout);
     pause();
@@ -293,8 +268,6 @@ int main(int argument_count, char **arguments) {
 
     if (strcmp(command, "ready") == 0)
         measure_start();
-    else if (strcmp(command, "watch") == 0)
-        measure_watches();
     else if (strcmp(command, "leak") == 0)
         leak_watches();
     else if (strcmp(command, "idle") == 0)

@@ -162,14 +162,6 @@ void add_delete(Connection *connection, const char *path) {
     end_frame(connection);
 }
 
-void add_recursive_watch(Connection *connection, const char *path) {
-    enum { PERSISTENT_RECURSIVE = 1 };
-    begin_request(connection, ADD_WATCH);
-    put_string(&connection->output, path);
-    put_int(&connection->output, PERSISTENT_RECURSIVE);
-    end_frame(connection);
-}
-
 void add_sync(Connection *connection, const char *path) {
     begin_request(connection, SYNC);
     put_string(&connection->output, path);

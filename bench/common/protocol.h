@@ -17,7 +17,6 @@ enum Operation {
     GET_CHILDREN2 = 12,
     CHECK = 13,
     MULTI = 14,
-    ADD_WATCH = 106,
     END_OF_MULTI = -1,
     CLOSE_SESSION = -11,
 };
@@ -159,7 +158,6 @@ void add_read(Connection *connection, enum Operation operation, const char *path
 void add_create(Connection *connection, const char *path, int data_size, enum CreateMode mode);
 void add_set_data(Connection *connection, const char *path, int data_size);
 void add_delete(Connection *connection, const char *path);
-void add_recursive_watch(Connection *connection, const char *path);
 void add_sync(Connection *connection, const char *path);
 void add_ping(Connection *connection);
 void add_close_session(Connection *connection);

@@ -28,8 +28,7 @@ static char members[64];
 static double *round_seconds;
 static long rounds;
 static long errors;
-static double events_end; /* No round of events begins after this time. */
-static long frames_due; /* in the current round of a herd or of events */
+static long frames_due; /* in the current round of a herd */
 
 /* ---- Paths. Each is valid until the next call of the same function. ---- */
 
@@ -159,35 +158,6 @@ static void on_herd_frame(Session *session, const uint8_t *frame) {
     }
 }
 
-/* ---- Events: the first session changes znodes, and the others have a persistent watch on all of them ---- */
-
-static void begin_events_round(void) {
-    Session *writer = &sessions[0];
-    for (int i = 0; i < options.window; i++)
-        add_set_data(&writer->connection, key_path(rand() % options.key_count), options.data_size);
-    frames_due = (long)options.window * options.session_count;
-    writer->round_began = now();
-    flush_or_fail(&writer->connection);
-}
-
-static void on_events_frame(void) {
-    frames_due--;
-    if (frames_due == 0) {
-        record_round(&sessions[0]);
-        if (now() < events_end)
-            begin_events_round();
-    }
-}
-
-static void prepare_events(void) {
-    for (int i = 1; i < options.session_count; i++) {
-        add_recursive_watch(&sessions[i].connection, root);
-        flush_or_fail(&sessions[i].connection);
-        if (error_of(await_frame(&sessions[i].connection)) != 0)
-            fail("the server refuses a persistent watch");
-    }
-}
-
 /* ---- The run ---- */
 
 static void open_sessions(int poller) {
@@ -256,8 +226,6 @@ static void on_readable(Session *session) {
             errors++;
         if (options.load == HERD)
             on_herd_frame(session, frame);
-        else if (options.load == EVENTS)
-            on_events_frame();
         else
             on_step_reply(session, frame);
     }
@@ -271,15 +239,12 @@ static bool is_over(double seconds) {
         return true;
     if (options.load == HERD && frames_due < options.session_count)
         return false;
-    return options.load == EVENTS ? frames_due == 0 : rounds > 0;
+    return rounds > 0;
 }
 
 static void generate_load(int poller, double began) {
     if (options.load == HERD) {
         begin_herd_round();
-    } else if (options.load == EVENTS) {
-        events_end = began + options.seconds;
-        begin_events_round();
     } else {
         for (int i = 0; i < options.session_count; i++)
             send_step(&sessions[i]);
@@ -312,8 +277,6 @@ int run_application_load(void) {
     sync_servers();
     if (options.load == HERD)
         prepare_herd();
-    else if (options.load == EVENTS)
-        prepare_events();
 
     double cpu_before = server_cpu_seconds();
     double began = now();

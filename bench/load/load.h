@@ -5,7 +5,7 @@
 
 enum { MAX_SERVERS = 64, MAX_OUTSTANDING = 4096, PATH_SIZE = 160 };
 
-typedef enum { MIX, CREATES, FILL, PACED, GET, SET, LIST, LOCK, INSERT, HERD, EVENTS } Load;
+typedef enum { MIX, CREATES, FILL, PACED, GET, SET, LIST, LOCK, INSERT, HERD } Load;
 
 typedef struct {
     Load load;
@@ -19,7 +19,7 @@ typedef struct {
     int data_size;
     int key_count;
 
-    /* For the pipelined loads. The window is also the changes of a round of events. */
+    /* For the pipelined loads. */
     int window;
     int read_percent;
     long request_limit; /* 0 if only the time limits the load */
@@ -42,7 +42,7 @@ int run_application_load(void);
 
 /* ---- servers.c ---- */
 
-/* Sessions are spread evenly over the servers, except for the watchers of events. */
+/* Sessions are spread evenly over the servers. */
 const struct sockaddr_in *server_of_session(int number);
 
 /* Sums over the processes that -P names. */

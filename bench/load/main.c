@@ -44,16 +44,13 @@ static const char usage[] =
     "  lock          takes and releases the session's own lock, as Curator does: create, list, delete\n"
     "  insert        commits a multi of five operations and removes its znodes, as a replicated table does\n"
     "  herd          adds or removes a child of a parent that the sessions watch, until all have listed it again\n"
-    "  -m MEMBERS    the children of that parent (1000)\n"
-    "  events        one session at the first server sends -w changes at once, and all others, at the last server, get\n"
-    "                their events by a persistent recursive watch. A round ends when all events have arrived.\n";
+    "  -m MEMBERS    the children of that parent (1000)\n";
 
 enum { MAX_DATA_BYTES = 16 << 20, LONGEST_ROOT = 63 };
 
 static const char *const load_names[] = {
     [MIX] = "mix",   [CREATES] = "create", [FILL] = "fill",     [GET] = "get",   [SET] = "set",
     [LIST] = "list", [LOCK] = "lock",      [INSERT] = "insert", [HERD] = "herd", [PACED] = "paced",
-    [EVENTS] = "events",
 };
 
 Options options = {
@@ -76,7 +73,7 @@ static _Noreturn void fail_with_usage(void) {
 }
 
 static Load parse_load(const char *name) {
-    for (Load load = MIX; load <= EVENTS; load++) {
+    for (Load load = MIX; load <= HERD; load++) {
         if (strcmp(name, load_names[load]) == 0)
             return load;
     }

@@ -8,8 +8,6 @@ enum { CREATES_AT_A_TIME = 200 };
 static int outstanding_creates;
 
 const struct sockaddr_in *server_of_session(int number) {
-    if (options.load == EVENTS)
-        return &options.servers[number == 0 ? 0 : options.server_count - 1];
     return &options.servers[number % options.server_count];
 }
 

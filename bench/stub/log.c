@@ -26,7 +26,6 @@ static int sync_event;
 static int log_file;
 static off_t log_offset;
 static bool is_direct;
-static SyncThread sync_thread;
 static uint8_t *staging; /* aligned, as O_DIRECT requires */
 
 static void write_and_sync(const uint8_t *bytes, size_t length) {
@@ -74,8 +73,7 @@ static void preallocate(void) {
         write_and_sync(staging, STAGING_SIZE);
 }
 
-int open_log(const char *path, bool direct, SyncThread thread) {
-    sync_thread = thread;
+int open_log(const char *path, bool direct) {
     is_direct = direct;
     int flags = O_WRONLY | O_CREAT | O_TRUNC;
     log_file = open(path, direct ? flags | O_DIRECT : flags, 0644);
@@ -94,7 +92,6 @@ int open_log(const char *path, bool direct, SyncThread thread) {
 }
 
 void append_to_log(Change change, const uint8_t *request) {
-    propose(request);
     memcpy(extend(&gathering.changes, sizeof change), &change, sizeof change);
     memcpy(extend(&gathering.records, length_of(request) + RECORD_OVERHEAD), request, length_of(request));
 }
@@ -114,12 +111,6 @@ void begin_sync(void) {
     Group empty = syncing;
     syncing = gathering;
     gathering = empty;
-    if (sync_thread == MAIN_THREAD) {
-        write_group();
-        await_quorum();
-        answer_group();
-        return;
-    }
     if (sem_post(&group_ready) != 0)
         fail_with_errno("cannot wake the log's thread");
 }

@@ -13,8 +13,6 @@ static const char usage[] =
     "usage: stub [options] PORT LOGFILE\n"
     "  -s BYTES         the data in the reply to a read (1024)\n"
     "  -d               writes the log in whole blocks, past the page cache (O_DIRECT)\n"
-    "  -i               syncs the log on the main thread, which is fastest for a lone write\n"
-    "  -f ADDRESS:PORT  replicates changes to this running stub; give it twice for three servers. Implies -i.\n"
     "  -T FILE          uses TLS 1.3 for clients, with the key and certificate of this PEM file\n";
 
 enum { MAX_DATA_BYTES = 16 << 20 };
@@ -22,20 +20,14 @@ enum { MAX_DATA_BYTES = 16 << 20 };
 int main(int argument_count, char **arguments) {
     int data_size = 1024;
     bool direct = false;
-    SyncThread sync_thread = SECOND_THREAD;
     const char *certificate = NULL;
     bool has_unknown_option = false;
     int letter;
-    while ((letter = getopt(argument_count, arguments, "s:dif:T:")) != -1) {
+    while ((letter = getopt(argument_count, arguments, "s:dT:")) != -1) {
         if (letter == 's') {
             data_size = parse_integer(optarg, 0, MAX_DATA_BYTES);
         } else if (letter == 'd') {
             direct = true;
-        } else if (letter == 'i') {
-            sync_thread = MAIN_THREAD;
-        } else if (letter == 'f') {
-            sync_thread = MAIN_THREAD;
-            add_follower(optarg);
         } else if (letter == 'T') {
             certificate = optarg;
         } else {
@@ -51,6 +43,6 @@ int main(int argument_count, char **arguments) {
     if (certificate != NULL)
         enable_server_tls(certificate);
     prepare_replies(data_size);
-    int sync_event = open_log(arguments[optind + 1], direct, sync_thread);
+    int sync_event = open_log(arguments[optind + 1], direct);
     serve(port, sync_event);
 }

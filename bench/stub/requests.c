@@ -1,6 +1,5 @@
 /* Canned replies, about as long as a real server's. The only state is the number of children of ".../members":
- * creates and deletes there change the length of one encoded list, and fire its watches.
- * A persistent watch gets an event for each change of any znode's data. */
+ * creates and deletes there change the length of one encoded list, and fire its watches. */
 #define _GNU_SOURCE
 #include "stub.h"
 
@@ -8,7 +7,7 @@ enum { MAX_MEMBERS = 100000, SESSION_TIMEOUT_MILLISECONDS = 30000, SESSION_ID_SI
 
 /* The lengths that the loads of zkload cause. */
 enum { MEMBER_NAME_SIZE = 36, LOCK_NAME_SIZE = 15, CREATED_PATH_SIZE = 42 };
-enum { WATCH_EVENT_SIZE = 32, CHANGE_EVENT_SIZE = 38, MULTI_RESULT_SIZE = 150 };
+enum { WATCH_EVENT_SIZE = 32, MULTI_RESULT_SIZE = 150 };
 
 static const char members_name[] = "/members";
 
@@ -16,7 +15,6 @@ Buffer member_list;
 static int member_count;
 static int read_size;
 static long last_session;
-static bool has_change_watches;
 
 void prepare_replies(int data_size) {
     read_size = data_size;
@@ -96,13 +94,6 @@ static void change_members(const Change *change) {
     }
 }
 
-static void report_change(void) {
-    for (int socket = 0; socket <= highest_socket; socket++) {
-        if (clients[socket].watches_changes)
-            reply_with_zeros(&clients[socket], WATCH_EVENT_XID, CHANGE_EVENT_SIZE);
-    }
-}
-
 /* ---- Requests ---- */
 
 static void log_change(Client *client, const uint8_t *request) {
@@ -149,10 +140,6 @@ void answer_request(Client *client, const uint8_t *request) {
         else
             reply_with_one_lock(client, xid_of(request));
         break;
-    case ADD_WATCH:
-        client->watches_changes = has_change_watches = true;
-        reply_with_zeros(client, xid_of(request), INT_SIZE);
-        break;
     case CREATE:
     case DELETE:
     case SET_DATA:
@@ -167,8 +154,6 @@ void answer_request(Client *client, const uint8_t *request) {
 void answer_change(const Change *change) {
     if (change->effect != SAME_MEMBERS)
         change_members(change);
-    if (change->operation == SET_DATA && has_change_watches)
-        report_change();
 
     Client *client = change->client;
     if (client->session != change->session)

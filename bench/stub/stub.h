@@ -9,7 +9,6 @@ typedef struct {
     Connection connection;
     long session; /* 0 before the handshake, and after the connection has closed */
     bool watches_members;
-    bool watches_changes; /* by a persistent watch */
     bool is_queued;   /* for the next send_replies */
     bool awaits_room; /* The socket's send buffer is full. */
 
@@ -46,16 +45,6 @@ void queue_for_sending(Client *client);
 /* Like flush, but encrypts the output and the member list. */
 Transfer flush_with_tls(Client *client);
 
-/* ---- followers.c ---- */
-
-void add_follower(const char *address);
-
-/* Sends a change to all followers. */
-void propose(const uint8_t *request);
-
-/* Blocks until one follower has synced all changes. Returns at once if there are no followers. */
-void await_quorum(void);
-
 /* ---- requests.c ---- */
 
 /* The encoded names of as many members as a list can have. */
@@ -67,15 +56,12 @@ void answer_change(const Change *change);
 
 /* ---- log.c ---- */
 
-/* A second thread gives the highest throughput, and the main thread the lowest latency of a lone write. */
-typedef enum { SECOND_THREAD, MAIN_THREAD } SyncThread;
-
 /* Returns an eventfd that becomes readable when a sync has ended. The caller then calls finish_sync. */
-int open_log(const char *path, bool direct, SyncThread thread);
+int open_log(const char *path, bool direct);
 
 void append_to_log(Change change, const uint8_t *request);
 
-/* Starts to write and sync the appended changes, unless a sync is running. MAIN_THREAD also answers them. */
+/* Starts to write and sync the appended changes, unless a sync is running. */
 void begin_sync(void);
 
 /* Answers the changes that the sync has made durable. */

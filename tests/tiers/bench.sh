@@ -27,7 +27,6 @@ why_no_bench_step() {
   case $1 in
     release) has_last_release 2> /dev/null || echo "this checkout lacks the commit $last_release" ;;
     clickhouse) command -v npm > /dev/null || echo "this machine lacks npm" ;;
-    conditions) unshare --net true 2> /dev/null || echo "it needs the right to create network namespaces" ;;
   esac
 }
 

@@ -5,7 +5,7 @@ using Quoll.Interop.Servers;
 namespace Quoll.Interop.Embedded;
 
 /// <summary>
-/// Applications that block their thread pool. <c>bench/embedded.sh</c> measures how long a write then takes.
+/// Applications that block their thread pool.
 /// </summary>
 [Trait("server", "Quoll")]
 [Collection(nameof(Undisturbed))]

@@ -9,7 +9,7 @@ work=$(mktemp --directory)
 trap 'rm -rf "$work"' EXIT
 
 mkdir "$work/files"
-cp "$here"/{start.sh,*.py} "$here/../../../bench/conditions/client.py" "$work/files"
+cp "$here"/{start.sh,*.py} "$work/files"
 cp "$2" "$work/files/image.tar"
 echo "${@:3}" > "$work/files/chosen"
 mke2fs -q -t ext4 -d "$work/files" "$work/files.img" 8G > /dev/null
