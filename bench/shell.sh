@@ -148,7 +148,7 @@ count_trips() { # command...
 run_trips() {
   local command znodes root cells kinds=(quoll) sizes=($((wide / 100)) $((wide / 10))) through=127.0.0.1:$proxy_port
   local commands=("get ROOT" "ls -R ROOT" "find ROOT --name n0001" "export ROOT -f FILE" "import ROOT-b -f FILE"
-    "cp ROOT ROOT-c" "setAcl -R ROOT ip:127.0.0.1:cdrwa" "deleteall ROOT")
+    "cp -r ROOT ROOT-c" "setAcl -R ROOT ip:127.0.0.1:cdrwa" "deleteall ROOT")
   build_dotnet_benchmarks
   start_proxy 2.5
   for znodes in "${sizes[@]}"; do
