@@ -12,6 +12,8 @@ parse_arguments "${loads[*]}" "$@"
 default_to "${loads[@]}"
 clients=(quoll curator kazoo)
 declare -A usual_size=([queue]=100 [partitions]=16 [cache]=100 [discovery]=10)
+# A cache loads so quickly that a single run would mostly measure the JIT compilers.
+declare -A repeats=([cache]=5)
 # In kazoo 2.8, a reader also waits for the writers behind it, and so for ever.
 declare -A lacks=([quoll]="" [curator]=partitions [kazoo]="discovery read-write")
 declare -A title=([lock]="lock, sessions" [read-write]="read-write lock, sessions" [semaphore]="semaphore, sessions"
@@ -45,7 +47,9 @@ plan() { # client seconds load...
   for load in "${@:3}"; do
     ! is_among "$load" "${lacks[$1]}" || continue
     is_among "$load" "${named[@]}" || continue
-    for size in $(sizes_of "$load"); do echo "$load $size $2"; done
+    for _ in $(seq "${repeats[$load]:-1}"); do
+      for size in $(sizes_of "$load"); do echo "$load $size $2"; done
+    done
   done
 }
 
