@@ -94,7 +94,8 @@ const EDITING = {
     await page.click('.acl >> text=Remove');
     await press('Create');
     await miss('dialog');
-    assert.deepEqual(await usersOf('/vault/dbpass'), ['ann', 'bob']);
+    // The parent is open, so it passes on no user.
+    assert.deepEqual(await usersOf('/vault/dbpass'), ['bob']);
   },
 
   async 'unmeant-entry'() {
@@ -222,7 +223,7 @@ const MOVING = {
   async 'long-list'() {
     await create('/long', numbered(210));
     const page = await open('znodes/long/n199');
-    await page.click('text=Load 200 more');
+    await page.click('text=Load 10 more');
     await see(row('/long/n201'));
     await remove('/long/n201');
     await press('Refresh');

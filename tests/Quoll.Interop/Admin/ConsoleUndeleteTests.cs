@@ -47,8 +47,8 @@ public sealed class ConsoleUndeleteTests(ConsoleCopy copy) : IAsyncLifetime
         await _client.CreateAsync("/lock", "", new CreateOptions { Mode = CreateMode.Ephemeral });
         await _client.DeleteAsync("/lock");
         await DeleteAsync(Shop);
-        var (_, unconfirmed) = await new QuollShell(_server.Address)
-            .RunAsync("undelete", "/shop", "--data", _server.ConfigFile);
+        var (_, unconfirmed) = await new QuollShell(_server.Address).RunAsync(
+            "undelete", "/shop", "--data", _server.ConfigFile, "--auth", $"digest:super:{ServerProcess.SuperPassword}");
         var plan = unconfirmed.SkipWhile(line => line != "+ /shop")
             .TakeWhile(line => !line.StartsWith("7 znodes are missing", StringComparison.Ordinal));
 
