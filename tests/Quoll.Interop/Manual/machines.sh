@@ -2,7 +2,7 @@
 # The machines zk1 to zk5 of the manual. Each has its own systemd, network, configuration and data, and they share all
 # other files. A scene runs on zk1, and the others are containers in it. Scripts stand for sudo, ssh and scp.
 . tests/platforms/nspawn.sh
-own_folders="/etc/quoll /var/lib/quoll /var/lib/zookeeper /tmp"
+own_folders="/etc/quoll /var/lib/quoll /var/lib/zookeeper /srv /tmp"
 program=artifacts/publish/Quoll.Cli/release/quoll
 
 prepare_machines() {
