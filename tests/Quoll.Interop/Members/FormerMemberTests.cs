@@ -34,8 +34,7 @@ public sealed class FormerMemberTests : IAsyncDisposable
         foreach (var command in (string[])["! quoll doctor", $"quoll doctor {Servers[2].ConfigFile} || true"])
         {
             var dropped = await AsAdminAsync(command);
-            var named = $"({Servers[2].Address} does not answer|does not answer.* holds for {Servers[2].Address})";
-            Assert.Matches($"{named}.*\n.*Do not start it", dropped);
+            Assert.Contains("Do not start it", AdviceOnSilence(Servers[2], dropped), StringComparison.Ordinal);
             Assert.DoesNotMatch("and start it|Start the missing", dropped);
         }
     }
@@ -58,17 +57,22 @@ public sealed class FormerMemberTests : IAsyncDisposable
         await _ensemble.RunAsync($"sed -i 's/^#lost //' {Servers[0].ConfigFile}");
 
         Servers[0].Begin();
+        await UntilAdvisedAsync("If you are bringing servers back");
         Servers[1].Begin();
+        await UntilAdvisedAsync("Do not start it yet");
 
-        var advice = "";
-        await Deadline.UntilAsync(TimeSpan.FromMinutes(2), "the conflict", async () =>
+        Task UntilAdvisedAsync(string expected)
         {
-            var printed = await AsAdminAsync("quoll doctor || true");
-            advice = Regex.Match(printed, $"{Servers[2].Address} does not answer.*\n *(.*)").Groups[1].Value;
-            if (printed.Contains("No quorum", StringComparison.Ordinal))
-                Assert.Matches("^(If you are bringing servers back|Do not start it yet)", advice);
-            return advice.StartsWith("Do not start it yet", StringComparison.Ordinal);
-        }, () => advice);
+            var printed = "";
+            return Deadline.UntilAsync(TimeSpan.FromMinutes(2), expected, async () =>
+            {
+                printed = await AsAdminAsync("quoll doctor || true");
+                var advice = AdviceOnSilence(Servers[2], printed);
+                if (printed.Contains("No quorum", StringComparison.Ordinal))
+                    Assert.Matches("^(If you are bringing servers back|Do not start it yet)", advice);
+                return advice.StartsWith(expected, StringComparison.Ordinal);
+            }, () => printed);
+        }
     }
 
     [Fact]
@@ -144,6 +148,11 @@ public sealed class FormerMemberTests : IAsyncDisposable
             "warning .*but no data.*\n.*delete .*quoll.members",
             await AsAdminAsync($"quoll doctor --offline {Servers[0].ConfigFile} || true"));
     }
+
+    // Servers that are silent for the same reason share one finding.
+    private static string AdviceOnSilence(ServerProcess server, string printed) => Regex.Match(
+        printed, $"(?:{server.Address} does not answer|does not answer.* holds for .*{server.Address}).*\n *(.*)")
+        .Groups[1].Value;
 
     private static string EntryOfAbsent(int id) =>
         $"server.{id}=127.0.7.{id}:{LoopbackPorts.Free()}:{LoopbackPorts.Free()}";
