@@ -1,4 +1,5 @@
 using Quoll.Interop.Ensembles;
+using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
 
 namespace Quoll.Interop.Disk;
@@ -56,6 +57,10 @@ public sealed class FullVoterTests
 
         full.Begin();
         await full.UntilSaidAsync("the transaction log disk is full");
+
+        // It says so before it opens its port for clients.
+        await Deadline.UntilAsync(
+            TimeSpan.FromMinutes(1), "an answer", async () => await full.ProbeAsync("srvr") != "", () => full.Output);
 
         Assert.Contains(
             $"{full.Address} has a full disk", string.Concat((await shell.RunAsync("doctor", "--all")).Printed));
