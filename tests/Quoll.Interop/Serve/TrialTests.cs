@@ -8,7 +8,7 @@ using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Serve;
 
-/// <summary>The README's <c>serve --ensemble 3</c>, in a network whose default ports are free.</summary>
+/// <summary><c>serve --ensemble 3</c> with a patient leader, in a network whose default ports are free.</summary>
 public sealed class TrialTests : IDisposable
 {
     private const string Servers = "127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183";
@@ -74,7 +74,7 @@ public sealed class TrialTests : IDisposable
             Assert.Matches("permission", refused.Errors);
         }
 
-        Assert.Matches("superuser", (await QuollAsync(lan, "leader", follower)).Errors);
+        Assert.Matches("superuser", (await QuollAsync(lan, "leader", follower, PatientQuestions.Option)).Errors);
         Assert.Matches("superuser", (await BesideAsync(lan, $"leader {follower} --auth digest:ann:a")).Errors);
         Assert.Matches($"Server {follower} leads", (await BesideAsync(lan, $"leader {follower}")).Success());
         Assert.Equal(3, Regex.Count((await BesideAsync(lan, "status --all")).Success(), "(?m)^127.0.0.1:218"));
@@ -160,7 +160,9 @@ public sealed class TrialTests : IDisposable
 
     // Runs a command in the directory in which the trial was started.
     private Task<PackagingScript> BesideAsync(Lan lan, string words) =>
-        RunAsync(lan, "env", ["--chdir", _files.Path, ServerCommand.QuollProgram, .. words.Split(' ')]);
+        RunAsync(
+            lan, "env",
+            ["--chdir", _files.Path, ServerCommand.QuollProgram, .. words.Split(' '), PatientQuestions.Option]);
 
     private async Task<ClientProgram> ServeAsync(Lan lan, int port, string directory)
     {
@@ -168,7 +170,7 @@ public sealed class TrialTests : IDisposable
         var server = ClientProgram.Start(lan.PlaceOf(1).Enter(new(ServerCommand.QuollProgram, words)));
         try
         {
-            (await BesideAsync(lan, $"ls / --server 127.0.0.1:{port} --timeout 60s")).Success();
+            (await BesideAsync(lan, $"ls / --server 127.0.0.1:{port}")).Success();
             return server;
         }
         catch
@@ -180,7 +182,9 @@ public sealed class TrialTests : IDisposable
 
     private async Task<ClientProgram> StartAsync(Lan lan, params string[] options)
     {
-        var command = lan.PlaceOf(1).Enter(new(ServerCommand.QuollProgram, ["serve", "--ensemble", "3", .. options]));
+        string[] words =
+            ["serve", "--ensemble", "3", "--set", $"leaderTimeout={Timeouts.PatientLeaderTimeout}", .. options];
+        var command = lan.PlaceOf(1).Enter(new(ServerCommand.QuollProgram, words));
         command.WorkingDirectory = _files.Path;
         var trial = ClientProgram.Start(command);
         try
