@@ -31,7 +31,7 @@ public sealed class RestoredEnsembleTests
                 await client.SetAsync("/kept", "lost"u8.ToArray());
 
             // The restored data would replace that of the living ensemble, if a server with it could reach it.
-            var (code, printed) = await shell.RunAsync("restore", target, "--to", restored);
+            var (code, printed) = await shell.RunAsync("restore", target, "--to", restored, PatientQuestions.Option);
             Assert.Equal(2, code);
             Assert.Contains("serves clients. Restored data gets a newer epoch.", printed[0], StringComparison.Ordinal);
             foreach (var member in ensemble.Servers)

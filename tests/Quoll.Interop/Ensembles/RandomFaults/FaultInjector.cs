@@ -167,7 +167,9 @@ internal sealed class FaultInjector(EnsembleRun ensemble, Lan lan, FaultyDisk[] 
     private async Task<ActiveFault> HandOverAsync(int number)
     {
         var ledBefore = await HasModeAsync(number, "leader");
-        var shell = new QuollShell(ensemble[number].Address);
+
+        // Waiting for the victim of another fault would prolong that fault.
+        var shell = new QuollShell(ensemble[number].Address) { IsPatient = false };
         var (code, printed) = await shell.RunAsync(["leader", $"{number}", .. ServerGroup.Super]);
         note($"quoll leader: {string.Join(' ', printed)}");
         return code != 0 || ledBefore
