@@ -84,7 +84,8 @@ internal sealed partial class EnsembleRun : ServerGroup
     /// <summary>Waits until one of the running servers leads, and all of them serve.</summary>
     public Task AgreeAsync() => AgreeAsync(Running);
 
-    public async Task<ServerProcess> LeaderAsync()
+    /// <summary>Waits for a leader, because a pause of the last one may just have caused an election.</summary>
+    public Task<ServerProcess> LeaderAsync() => Deadline.PollAsync<ServerProcess>(AgreesWithin, "a leader", async () =>
     {
         foreach (var server in Running)
         {
@@ -92,8 +93,8 @@ internal sealed partial class EnsembleRun : ServerGroup
                 return server;
         }
 
-        throw new InvalidOperationException($"there is no leader\n{Output}");
-    }
+        return null;
+    }, () => Output);
 
     /// <summary>
     /// Waits until one of these servers leads, and all of them serve and have opened their ports. The other servers do
