@@ -177,12 +177,17 @@ public sealed class RestartTests
         await preferred.StopAsync();
         await ensemble.AgreeAsync();
         var substitute = await ensemble.LeaderAsync();
+        var handover = $"not in preferredLeaders; server {ensemble.NumberOf(preferred)} leads from now on";
+
+        // It may have handed over once already, during the restarts.
+        var earlier = Handovers();
         preferred.Begin();
 
-        await substitute.UntilSaidAsync(
-            $"not in preferredLeaders; server {ensemble.NumberOf(preferred)} leads from now on");
+        await substitute.UntilAsync($"it logs: {handover}", () => Handovers() > earlier);
         await ensemble.AgreeAsync();
         Assert.Equal(preferred, await ensemble.LeaderAsync());
+
+        int Handovers() => substitute.WholeOutput.Split(handover).Length - 1;
     }
 
     [Fact]
