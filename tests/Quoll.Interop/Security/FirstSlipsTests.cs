@@ -18,6 +18,8 @@ namespace Quoll.Interop.Security;
 [Trait("server", "Quoll")]
 public sealed class FirstSlipsTests : IAsyncDisposable
 {
+    private const string Wait = PatientQuestions.Option;
+
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     private readonly InitEnsemble _ensemble = new();
@@ -130,8 +132,9 @@ public sealed class FirstSlipsTests : IAsyncDisposable
         var leader = await _ensemble.LeaderAsync();
         string[] commands =
         [
-            "create /x", "ls -R /", "sessions", "changes /app", $"sessions --end {other.Session!.Id} --yes",
-            $"leader {Array.FindIndex(_ensemble.Servers, server => server != leader) + 1} --yes",
+            "create /x", "ls -R /", $"sessions {Wait}", "changes /app",
+            $"sessions --end {other.Session!.Id} --yes {Wait}",
+            $"leader {Array.FindIndex(_ensemble.Servers, server => server != leader) + 1} --yes {Wait}",
             $"setquota -N 3 / --server {_ensemble.Addresses}/app",
         ];
 
@@ -143,7 +146,7 @@ public sealed class FirstSlipsTests : IAsyncDisposable
         }
 
         Assert.DoesNotMatch("--auth", await _ensemble.RunAsAsync("app", "quoll doctor || true"));
-        var subtree = $"--server {_ensemble.Addresses}/app";
+        var subtree = $"--server {_ensemble.Addresses}/app {Wait}";
         Assert.Empty(await _ensemble.RunAsAsync("admin", $"quoll setquota -n 3 / {subtree}"));
         Assert.Matches("enforceQuota=true", await _ensemble.RunAsAsync("admin", $"quoll setquota -N 3 / {subtree}"));
     }
@@ -179,22 +182,23 @@ public sealed class FirstSlipsTests : IAsyncDisposable
         var admin = $"--server {_ensemble.Addresses} --client-configuration {_ensemble.FolderOf("admin")}/client.cfg";
         var quoll = ServerCommand.QuollProgram;
 
-        var listed = JsonElement.Parse(await _ensemble.RunAsAsync("admin", "quoll sessions -o json"));
+        var listed = JsonElement.Parse(await _ensemble.RunAsAsync("admin", $"quoll sessions -o json {Wait}"));
         Assert.Contains(listed.EnumerateArray(), each => each.Text("user") == "CN=app");
-        var piped = await _ensemble.RunAsAsync("admin", "quoll sessions; quoll top --count 1; quoll put /piped secret");
+        var piped = await _ensemble.RunAsAsync(
+            "admin", $"quoll sessions {Wait}; quoll top --count 1 {Wait}; quoll put /piped secret");
         Assert.Matches("(?m) CN=app$", piped);
         Assert.DoesNotMatch(@"CN=\S+ +\S|Warning", piped);
         await Deadline.UntilAsync(Patience, "the user of a busy path", async () =>
         {
             await Task.WhenAll(Enumerable.Range(0, 50).Select(async _ => await client.GetAsync("/app")));
-            var top = JsonElement.Parse(await _ensemble.RunAsAsync("admin", "quoll top --count 1 -o json"));
+            var top = JsonElement.Parse(await _ensemble.RunAsAsync("admin", $"quoll top --count 1 -o json {Wait}"));
             return top.GetProperty("load").List("rows").Exists(row => row.Text("user") == "CN=app");
         });
 
         using var terminal = new Terminal(160, 60, "/bin/sh");
         foreach (var (command, head) in new[] { ("sessions", " user "), ("top --count 1", " USER ") })
         {
-            terminal.Type($"clear; {quoll} {command} {admin}\n");
+            terminal.Type($"clear; {quoll} {command} {Wait} {admin}\n");
             await terminal.UntilContainsAsync(head);
             await terminal.UntilContainsAsync("CN=app");
         }

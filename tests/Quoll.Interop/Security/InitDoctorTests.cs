@@ -9,8 +9,8 @@ namespace Quoll.Interop.Security;
 public sealed class InitDoctorTests
 {
     private const string Third = "copy/servers/127.0.7.3";
-    private const string Doctor =
-        "quoll doctor --client-configuration copy/clients/admin/client.cfg || echo has failed";
+    private const string Doctor = $"quoll doctor {PatientQuestions.Option} "
+        + "--client-configuration copy/clients/admin/client.cfg || echo has failed";
 
     [Fact]
     public async Task Each_change_that_has_not_reached_a_server_is_named()
@@ -95,7 +95,7 @@ public sealed class InitDoctorTests
         Assert.Contains("missing has no subtree", report);
         Assert.Single(Regex.Matches(report, "differs from its folder"));
         Assert.Matches(@"differs from its folder.* The same holds for \S+, \S+\.", report);
-        Assert.Matches("(?m) CN=app$", await ensemble.RunAsAsync("admin", "quoll sessions"));
+        Assert.Matches("(?m) CN=app$", await ensemble.RunAsAsync("admin", $"quoll sessions {PatientQuestions.Option}"));
     }
 
     [Fact]

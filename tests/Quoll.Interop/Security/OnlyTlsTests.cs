@@ -47,7 +47,7 @@ public sealed class OnlyTlsTests : IDisposable
             Assert.Contains("--client-configuration", string.Concat((await plain.RunAsync("status")).Printed), StringComparison.Ordinal);
             await plain.DoAsync("health");
             Assert.Equal(1, (await plain.RunAsync("health", "--ready")).Code);
-            (await RunAsync(["health", "--server", plain.Address, .. WithTls])).Success();
+            (await RunAsync(["health", PatientQuestions.Option, "--server", plain.Address, .. WithTls])).Success();
 
             (await RunAsync(["backup", _home.File("backup"), "--data", Configuration, .. WithTls])).Success();
             var restore = await RunAsync(["restore", _home.File("backup"), "--to", _home.File("restored")]);

@@ -20,6 +20,7 @@ public sealed class OperatorRightsTests
     private const string Reconfig = "`quoll reconfig`, if enabled";
     private const string OfInit = "files of `quoll init`";
     private const string Prefix = "superCertificatePrefix=superuser-";
+    private const string Wait = PatientQuestions.Option;
 
     private static readonly string[] RemoveStranger = ["reconfig", "-remove", "9", "--yes"];
 
@@ -36,8 +37,8 @@ public sealed class OperatorRightsTests
         ("take over another client's session", TakeOverAsync),
         ("`quoll sessions --end`", (site, user) =>
             EndAsync(site, id => RunAsync(site, user, "only the superuser", "sessions", "--end", id, "--yes"))),
-        ("`quoll leader`", async (site, user) =>
-            await RunAsync(site, user, "superuser", "leader", $"{(await site.LeaderAsync() % 3) + 1}", "--yes")),
+        ("`quoll leader`", async (site, user) => await RunAsync(
+            site, user, "superuser", "leader", $"{(await site.LeaderAsync() % 3) + 1}", "--yes", Wait)),
         ("`quoll balance`", BalanceAsync),
         (Reconfig, (site, user) => RunAsync(site, user, "superuser|permission|reconfigEnabled", RemoveStranger)),
         ("admin command `snapshot`", (_, user) => AskAsync(user, "GET", "/commands/snapshot", 200)),
@@ -303,7 +304,7 @@ public sealed class OperatorRightsTests
     {
         var clients = await Task.WhenAll(
             Enumerable.Range(0, 20).Select(_ => ZooKeeperClient.ConnectAsync(site.OfClient, Stop).AsTask()));
-        var (_, printed) = await site.Shell.RunAsync(["balance", "--rate", "20", .. user.Options]);
+        var (_, printed) = await site.Shell.RunAsync(["balance", "--rate", "20", Wait, .. user.Options]);
         foreach (var client in clients)
             await client.DisposeAsync();
         var text = string.Join('\n', printed);

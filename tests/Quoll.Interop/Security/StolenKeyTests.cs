@@ -16,7 +16,7 @@ public sealed class StolenKeyTests : IAsyncDisposable
     private readonly InitEnsemble _ensemble = new();
 
     private string Doctor => $"quoll doctor --server {_ensemble.Servers[0].Address} "
-        + "--client-configuration prod/clients/admin/client.cfg";
+        + $"--client-configuration prod/clients/admin/client.cfg {PatientQuestions.Option}";
 
     public ValueTask DisposeAsync() => _ensemble.DisposeAsync();
 

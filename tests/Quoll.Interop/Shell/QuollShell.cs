@@ -62,8 +62,8 @@ internal sealed class QuollShell(string address)
     private ClientProgram Start(string[] command, string editor)
     {
         // These wait only 2 s for a server's state. For requests, 10 s is the default.
-        var asksForStates = command is
-            ["status" or "doctor" or "health" or "top" or "leader" or "balance" or "reconfig" or "replace", ..];
+        var asksForStates = command is ["status" or "doctor" or "health" or "top" or "sessions", ..]
+            or ["leader" or "balance" or "reconfig" or "replace", ..];
         if (IsPatient && asksForStates && !command.Any(IsTimeout))
             command = [.. command, "--timeout=10s"];
         var start = new ProcessStartInfo("/bin/sh", ["-c", "exec \"$0\" \"$@\" 2>&1", ServerCommand.QuollProgram, .. command]);
