@@ -35,7 +35,7 @@ public sealed class FirstSlipsTests : IAsyncDisposable
     [Fact]
     public async Task A_client_names_missing_TLS_a_missing_certificate_and_a_missing_root()
     {
-        await _ensemble.StartAsync("app");
+        await _ensemble.StartAsync("app", InitEnsemble.Patient);
         var options = new ZooKeeperClientOptions { ConnectionString = _ensemble.Addresses };
         var onlyCa = ZooKeeperClientOptions.TlsFromPemFiles(Ca);
 
@@ -62,7 +62,7 @@ public sealed class FirstSlipsTests : IAsyncDisposable
     [Fact]
     public async Task The_files_are_read_for_each_connection_and_a_bad_one_is_named()
     {
-        await _ensemble.StartAsync("app");
+        await _ensemble.StartAsync("app", InitEnsemble.Patient);
         using var files = new TempDirectory();
         var (own, admin) = (files.File("client.pem"), $"{_ensemble.FolderOf("admin")}/client.pem");
         (string, string, string)[] slips =
@@ -94,7 +94,7 @@ public sealed class FirstSlipsTests : IAsyncDisposable
     [Fact]
     public async Task A_provider_names_its_last_error_and_a_missing_root()
     {
-        await _ensemble.StartAsync("app");
+        await _ensemble.StartAsync("app", InitEnsemble.Patient);
         using var log = new ClientLog();
 
         Load(_ensemble.Addresses, hasTls: true, TimeSpan.FromMinutes(1));
@@ -154,7 +154,7 @@ public sealed class FirstSlipsTests : IAsyncDisposable
     [Fact]
     public async Task An_application_neither_reads_a_secret_outside_its_chroot_nor_exceeds_its_quota()
     {
-        await _ensemble.StartAsync("app");
+        await _ensemble.StartAsync("app", InitEnsemble.Patient);
 
         await _ensemble.RunAsAsync("admin", "quoll put /config/password secret; quoll setquota -N 1 /app");
 
@@ -177,7 +177,7 @@ public sealed class FirstSlipsTests : IAsyncDisposable
     [Fact]
     public async Task The_admin_sees_the_users_and_a_script_gets_them_in_the_last_column()
     {
-        await _ensemble.StartAsync("app");
+        await _ensemble.StartAsync("app", InitEnsemble.Patient);
         await using var client = await ZooKeeperClient.ConnectAsync(_ensemble.OptionsOf("app"), Stop);
         var admin = $"--server {_ensemble.Addresses} --client-configuration {_ensemble.FolderOf("admin")}/client.cfg";
         var quoll = ServerCommand.QuollProgram;

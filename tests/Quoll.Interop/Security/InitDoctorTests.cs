@@ -16,7 +16,7 @@ public sealed class InitDoctorTests
     public async Task Each_change_that_has_not_reached_a_server_is_named()
     {
         await using var ensemble = new InitEnsemble();
-        await ensemble.StartAsync("app");
+        await ensemble.StartAsync("app", InitEnsemble.Patient);
         var third = $"warning  {ensemble.Servers[2].Address} differs from its folder. It runs with";
         (string Change, string[] Texts)[] rows =
         [
@@ -56,7 +56,7 @@ public sealed class InitDoctorTests
     public async Task A_removed_CA_counts_until_a_restart_and_an_old_backup_until_the_next()
     {
         await using var ensemble = new InitEnsemble();
-        await ensemble.StartAsync("app");
+        await ensemble.StartAsync("app", InitEnsemble.Patient);
         var server = ensemble.Servers[2];
         var (cas, reload) = ($"{ensemble.FolderOf(server)}/ca.pem", $"quoll reload {server.ConfigFile}");
         string BackUp(string time) => $"date -u -d '{time}' +%FT%TZ > {server.DataDirectory}/quoll.backup";
@@ -83,7 +83,7 @@ public sealed class InitDoctorTests
     public async Task Clients_are_named_with_their_old_CA_and_their_missing_subtrees()
     {
         await using var ensemble = new InitEnsemble();
-        await ensemble.StartAsync("app");
+        await ensemble.StartAsync("app", InitEnsemble.Patient);
         await using var app = await ZooKeeperClient.ConnectAsync(ensemble.OptionsOf("app"));
         await ensemble.RunAsAsync("admin", "quoll create /closed");
 
@@ -102,7 +102,7 @@ public sealed class InitDoctorTests
     public async Task Beside_the_CA_of_init_another_CA_issues_no_superuser_but_a_chosen_one()
     {
         await using var ensemble = new InitEnsemble();
-        await ensemble.StartAsync("app");
+        await ensemble.StartAsync("app", InitEnsemble.Patient);
         var server = ensemble.Servers[0];
 
         // The company's intermediate CA has a name like that of init.
@@ -139,7 +139,7 @@ public sealed class InitDoctorTests
     public async Task Servers_that_have_missed_the_new_CA_get_their_remedy()
     {
         await using var ensemble = new InitEnsemble();
-        await ensemble.StartAsync("app");
+        await ensemble.StartAsync("app", InitEnsemble.Patient);
         await ensemble.RunAsync("cp -a prod copy; quoll init copy --change-ca begin; quoll init copy --renew");
 
         var report = await ensemble.RunAsAsync("admin", Doctor);

@@ -64,7 +64,7 @@ public sealed class InitEnsembleTests : IAsyncDisposable
     [Fact]
     public async Task A_client_that_follows_the_configuration_outlives_the_only_server_that_it_was_given()
     {
-        await _ensemble.StartAsync("app");
+        await _ensemble.StartAsync("app", InitEnsemble.Patient);
         var given = _ensemble.Servers[0];
         using var log = new ClientLog();
         await using var client = await ZooKeeperClient.ConnectAsync(_ensemble.OptionsOf("app") with
@@ -113,7 +113,7 @@ public sealed class InitEnsembleTests : IAsyncDisposable
     [Fact]
     public async Task A_new_session_tests_a_guessed_address_again_if_SetServers_has_left_it_out()
     {
-        await _ensemble.StartAsync("app");
+        await _ensemble.StartAsync("app", InitEnsemble.Patient);
         var leader = await _ensemble.LeaderAsync();
         var absent = _ensemble.Servers.First(server => server != leader);
         var options = _ensemble.OptionsOf("app") with { ConnectionString = leader.Address };
@@ -143,7 +143,7 @@ public sealed class InitEnsembleTests : IAsyncDisposable
     [Fact]
     public async Task A_client_guesses_no_port_after_SetServers_has_named_different_ones()
     {
-        await _ensemble.StartAsync("app");
+        await _ensemble.StartAsync("app", InitEnsemble.Patient);
         var first = _ensemble.Servers[0];
         using var log = new ClientLog();
         await using var client = new ZooKeeperClient(_ensemble.OptionsOf("app") with
