@@ -80,11 +80,14 @@ public sealed class LateOrDeadTests : IDisposable
 
         server.Suspend();
 
-        const string Late = "it accepted the connection, but timed out after 1.5 s";
-        foreach (var command in new[] { "health", "status", "doctor" })
-            await AssertSaysAsync(shell, [command, "--timeout", "1500ms"], 1, Late);
-        await AssertSaysAsync(shell, ["doctor", "--timeout", "1500ms", "-o", "json"], 1, "\"late-answer\"");
-        await AssertSaysAsync(shell, ["restore", Backups, "--to", _files.File("new")], 2, Question);
+        // The limit includes the time in which a command connects.
+        const string Limit = "12500ms", Late = "it accepted the connection, but timed out after 12.5 s";
+        await Task.WhenAll(
+            AssertSaysAsync(shell, ["health", "--timeout", Limit], 1, Late),
+            AssertSaysAsync(shell, ["status", "--timeout", Limit], 1, Late),
+            AssertSaysAsync(shell, ["doctor", "--timeout", Limit], 1, Late),
+            AssertSaysAsync(shell, ["doctor", "--timeout", Limit, "-o", "json"], 1, "\"late-answer\""),
+            AssertSaysAsync(shell, ["restore", Backups, "--to", _files.File("new"), "--timeout", Limit], 2, Question));
 
         server.Kill();
 
