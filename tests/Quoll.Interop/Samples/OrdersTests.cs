@@ -40,7 +40,7 @@ public sealed class OrdersTests : IDisposable
     public async Task The_service_works_on_the_ensemble_of_init_through_a_renewal_and_the_loss_of_the_leader()
     {
         await using var ensemble = new InitEnsemble();
-        await ensemble.StartAsync("app");
+        await ensemble.StartAsync("app", InitEnsemble.Patient);
         await using var client = await ZooKeeperClient.ConnectAsync(
             ensemble.OptionsOf("admin") with { ConnectionString = $"{ensemble.Addresses}/app" });
         var settings = ShownSettings.For(ensemble, ensemble.FolderOf("app"));
