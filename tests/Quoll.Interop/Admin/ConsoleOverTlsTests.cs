@@ -126,7 +126,8 @@ public sealed class ConsoleOverTlsTests : IAsyncDisposable
             "4lw.commands.whitelist=mntr",
             .. !isUntrusted ? [OnlyForServers(id), .. OtherVersions()] : id == 1 ? own : [],
         ]);
-        var overview = await _site.UntilAsync("overview", answer => answer.States() == "numbers, in sync, in sync");
+        var overview = await _site.UntilAsync(
+            "overview", answer => answer.States() == "numbers, in sync, in sync" && NobodyIsLate(answer));
         AssertNoFinding(overview);
 
         var before = await FailedHandshakesAsync();
@@ -234,7 +235,7 @@ public sealed class ConsoleOverTlsTests : IAsyncDisposable
         _site.Servers[2].Begin();
         await _site.UntilServingAsync();
 
-        var overview = await _site.UntilAsync("overview", _ => true);
+        var overview = await _site.UntilAsync("overview", NobodyIsLate);
         Assert.DoesNotContain("in sync", overview.States(), StringComparison.Ordinal);
         await _site.UntilAsync("overview", answer => answer.States() == Whole);
     }
@@ -278,6 +279,10 @@ public sealed class ConsoleOverTlsTests : IAsyncDisposable
 
         Assert.DoesNotContain("Len error", site.Servers[2].Output, StringComparison.Ordinal);
     }
+
+    // A member that misses its time to answer is also only "in sync", although it has refused nothing.
+    private static bool NobodyIsLate(JsonElement overview) =>
+        !overview.List("servers").Exists(server => server.Text("why").Contains("timed out", StringComparison.Ordinal));
 
     private static void AssertNoFinding(JsonElement overview) =>
         Assert.DoesNotContain(overview.List("findings"), finding => !MachineLoad.Causes(finding.Text("code")));
