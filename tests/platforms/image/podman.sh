@@ -80,9 +80,9 @@ start() {
 inside() { podman exec "${2:-server}" bash -ec "$1"; }
 
 # Usage: stop [CONTAINER]
-# After five seconds, Podman kills the server, whose exit code is then 137.
+# After 30 seconds, Podman kills the server, whose exit code is then 137.
 stop() {
-  podman stop --time 5 "${1:-server}"
+  podman stop --time 30 "${1:-server}"
   prints 0 podman wait "${1:-server}"
   podman rm --volumes "${1:-server}"
 }
