@@ -117,6 +117,7 @@ public sealed class ClientFaultTests
         var connections = 0;
         var client = Connect(zk, options => options with
         {
+            TimeProvider = new PatientClock(),
             Connect = async (host, port, cancellation) =>
             {
                 if (Interlocked.Increment(ref connections) > 1)

@@ -169,7 +169,7 @@ public sealed class EachMessageTests
     {
         await using var zk = await Ensembles.StartAsync();
         long messages;
-        await using (var client = Connect(zk, eventsHaveZxids))
+        await using (var client = Connect(zk, eventsHaveZxids, clock: new PatientClock()))
         {
             await client.GetSessionAsync(Token);
             var before = zk.Faults.Messages;
@@ -199,9 +199,14 @@ public sealed class EachMessageTests
     }
 
     // As in a program, callers continue on the thread pool.
-    private static ZooKeeperClient Connect(TestEnsemble zk, bool eventsHaveZxids, string root = "")
+    private static ZooKeeperClient Connect(
+        TestEnsemble zk, bool eventsHaveZxids, string root = "", TimeProvider? clock = null)
     {
-        var options = ScriptedLine.OptionsFor(zk, eventsHaveZxids) with { ConnectionString = zk.ConnectionString + root };
+        var options = ScriptedLine.OptionsFor(zk, eventsHaveZxids) with
+        {
+            ConnectionString = zk.ConnectionString + root,
+            TimeProvider = clock ?? TimeProvider.System,
+        };
 
         // One sweep with the pause before a reconnection is enough, and the pauses take most of its time.
         return new(eventsHaveZxids ? options : options with { ReconnectDelay = TimeSpan.FromMilliseconds(1) });

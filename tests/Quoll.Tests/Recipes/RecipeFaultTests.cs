@@ -108,7 +108,7 @@ public class RecipeFaultTests : IAsyncLifetime
     [Fact]
     public async Task Two_registrations_of_a_path_have_the_latest_data_and_end_with_the_last_one()
     {
-        await using var client = Connect();
+        await using var client = Connect(options => options with { TimeProvider = new PatientClock() });
         var one = new EphemeralRegistration(client, "/services/mail", "1"u8.ToArray());
         await one.WhenRegisteredAsync(Token);
         var two = new EphemeralRegistration(client, "/services/mail", "2"u8.ToArray());
