@@ -290,7 +290,7 @@ public sealed class SubtreeCommandTests : IAsyncLifetime
             root.Subcommands.Add(command);
         }
 
-        await CommandRunner.RunAsync(root, [.. line.Split(' '), "--server", address], Token);
+        await CommandRunner.RunAsync(root, [.. line.Split(' '), "--server", address, "--timeout", "1m"], Token);
         return (output.ToString(), errors.ToString());
     }
 
