@@ -167,8 +167,13 @@ public sealed class EndpointTests : IAsyncLifetime
         await UntilListedAsync("orders", true);
 
         var address = new Uri(_app.Urls.Single());
+        await UntilListedAsync("master", true);
+        var registrations = Presence.Registrations;
         var stopping = _app.StopAsync(endOfStop.Token);
         await UntilListedAsync("orders", false);
+
+        // A stop that is cancelled before its wait for the callers fails.
+        await AdvanceUntilAsync(() => Task.FromResult(Array.TrueForAll(registrations, each => each.HasEnded)));
         using var http = new HttpClient();
         Assert.Equal(HttpStatusCode.NotFound, (await http.GetAsync(address)).StatusCode);
         Assert.False(stopping.IsCompleted);
