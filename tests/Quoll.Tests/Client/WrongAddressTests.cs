@@ -18,8 +18,15 @@ public sealed class WrongAddressTests : IDisposable
 
     public WrongAddressTests() => _logs = new LoggerFactory([new FakeLoggerProvider(_log)]);
 
-    private IEnumerable<string> Warnings =>
-        from line in _log.GetSnapshot() where line.Level >= LogLevel.Warning select line.Message;
+    private IEnumerable<string> Warnings
+    {
+        get
+        {
+            // A client writes its log in a work item, for which only the clock waits.
+            _clock.Advance(TimeSpan.Zero);
+            return from line in _log.GetSnapshot() where line.Level >= LogLevel.Warning select line.Message;
+        }
+    }
 
     public void Dispose() => _logs.Dispose();
 
