@@ -13,9 +13,8 @@ internal sealed class ProgramExchange(RestartGuide guide, bool toQuoll)
     public async Task RunAsync(EnsembleConfig config)
     {
         var servers = await guide.RequireWholeAsync(config);
-        for (var left = Left(await guide.States.AskAsync(servers)); left.Count > 0; left = Left(await guide.States.AskAsync(servers)))
+        while (await LeftAsync(servers) is [var next, ..] left)
         {
-            var next = left[0];
             await guide.RequireOthersHealthyAsync(next.Name, config);
             var program = next.IsQuoll ? "Quoll" : next.Program;
             guide.Say($"{servers.Length - left.Count + 1} of {servers.Length}: stop {next.Name} "
@@ -32,6 +31,10 @@ internal sealed class ProgramExchange(RestartGuide guide, bool toQuoll)
     }
 
     // The servers that still run the other program. The leader is the last, so that there is only one election.
-    private IReadOnlyList<SurveyedServer> Left(IEnumerable<SurveyedServer> servers) =>
-        [.. servers.Where(server => server.IsQuoll != toQuoll).OrderBy(server => server.Leads)];
+    private async Task<List<SurveyedServer>> LeftAsync(string[] servers)
+    {
+        // A server that is late, or in an election, names no program.
+        var answers = await guide.RequireAnswersAsync(servers);
+        return [.. answers.Where(server => server.IsQuoll != toQuoll).OrderBy(server => server.Leads)];
+    }
 }

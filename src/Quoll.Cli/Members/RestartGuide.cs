@@ -36,6 +36,16 @@ internal sealed class RestartGuide(Invocation invocation, TimeSpan timeout)
         return problem is null ? servers : throw Stop(problem);
     }
 
+    /// <summary>Returns the answers of all servers, from a moment at which each of them serves.</summary>
+    /// <exception cref="ShellException">There is no such moment.</exception>
+    public async Task<SurveyedServer[]> RequireAnswersAsync(string[] servers)
+    {
+        SurveyedServer[] answers = [];
+        var problem = await States.UntilAsync(
+            ForElections, async () => EnsembleCheck.Problem(answers = await States.AskAsync(servers)));
+        return problem is null ? answers : throw Stop(problem);
+    }
+
     /// <exception cref="ShellException">Another voter has a fault, so the restart could stop the ensemble.</exception>
     public async Task RequireOthersHealthyAsync(string restarting, EnsembleConfig list)
     {
