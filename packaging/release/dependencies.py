@@ -56,7 +56,8 @@ def library_rows(cache: Path, release: Path) -> Iterator[Row]:
             [name] = [name for name in files.namelist() if name.endswith(".nuspec")]
             named = [each.get("id") for each in ElementTree.parse(files.open(name)).iterfind(".//{*}dependency")]
         if named:
-            assets = read_json(SOURCE / "artifacts/libraries/obj" / Path(name).stem / "project.assets.json")
+            project = Path(name).stem.replace(".Internal.", ".")
+            assets = read_json(SOURCE / "artifacts/libraries/obj" / project / "project.assets.json")
             for target in assets["targets"].values():
                 yield from package_rows(cache, (assets["libraries"][key] for key in closure(named, target)))
 
