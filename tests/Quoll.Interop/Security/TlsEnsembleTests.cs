@@ -73,7 +73,15 @@ public sealed class TlsEnsembleTests : IDisposable
             // A broken link would fail a write, because these clients do not repeat any.
             foreach (var server in ensemble.Servers)
             {
-                await using var client = await ZooKeeperClient.ConnectAsync(server.Address, stop);
+                // Java changes its keys for each record until the answer comes, so its server can fall far behind.
+                var patience = TimeSpan.FromMinutes(2);
+                await using var client = new ZooKeeperClient(new ZooKeeperClientOptions
+                {
+                    ConnectionString = server.Address,
+                    SessionTimeout = patience,
+                    ConnectTimeout = patience,
+                    RequestTimeout = patience,
+                });
                 for (var i = 0; i < 8; i++)
                     await client.CreateAsync($"/value-{server.Port}-{i}", value, CreateMode.Persistent, stop);
             }
