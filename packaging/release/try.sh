@@ -49,7 +49,7 @@ package_of() { sed -E 's/^Quoll\.(Core|Storage|Hosting|Server|Tools|Admin)$/Quol
 
 # The tests and samples get the release's packages in place of the libraries' sources, and the release's program.
 build_tests() {
-  local library package
+  local library package sample
   for library in "${libraries[@]}"; do
     rm -r "src/${library:?}"
     package="<PackageReference Include=\"$(package_of "$library")\" VersionOverride=\"[$version]\""
@@ -57,7 +57,10 @@ build_tests() {
   done
   dotnet build tests/Quoll.Interop --configuration Release --verbosity quiet -p:Native=false \
     -p:PublishReadyToRun=false -p:RestoreAdditionalProjectSources="$release"
-  dotnet build samples/HoldALock --configuration Release --verbosity quiet -p:RestoreAdditionalProjectSources="$release"
+  for sample in HoldALock AspireVisits; do
+    dotnet build "samples/$sample" --configuration Release --verbosity quiet \
+      -p:RestoreAdditionalProjectSources="$release"
+  done
   cp "$logs/quoll" artifacts/publish/Quoll.Cli/release
   for library in "${libraries[@]}"; do
     package=$(package_of "$library")
