@@ -49,9 +49,9 @@ internal sealed class HistoryCheck(Ensemble ensemble, MasterPort master, long ep
     private EpochTable Own => ensemble.Keeper.Table;
 
     private string AdviceOnCandidate =>
-        $". No quorum follows server {master.Server}. If its data is restored or outdated, its zxids can still be "
-        + $"higher. Then do not rejoin this server, but run quoll rejoin on server {master.Server}, with "
-        + $"--from {ensemble.Self}";
+        $". No quorum follows server {master.Server} yet. If its data is restored or outdated, its zxids can still be "
+        + "higher. Rejoin this server only if you have restored the whole ensemble on purpose. Otherwise run "
+        + $"quoll rejoin on server {master.Server}, with --from {ensemble.Self}";
 
     private Zxid Mark => ensemble.Keeper.Mark;
 

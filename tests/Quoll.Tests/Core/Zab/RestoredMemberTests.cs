@@ -65,6 +65,7 @@ public sealed class RestoredMemberTests : IDisposable
         _ensemble.Run(2 * UntilConflict);
 
         Assert.Contains(_ensemble[2].Notices, notice => notice is { Kind: NoticeKind.HistoryConflict, Text: { } text }
+            && text.Contains("only if you have restored the whole ensemble on purpose", StringComparison.Ordinal)
             && text.EndsWith("run quoll rejoin on server 1, with --from 2", StringComparison.Ordinal));
     }
 
