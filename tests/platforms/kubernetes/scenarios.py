@@ -282,7 +282,8 @@ def console(zk: Release) -> None:
     (url, address), = re.findall(r"(https://(\S+))", zk.run("helm get notes zk"))
     curl = f"curl --fail-with-body --no-progress-meter --cacert ca.pem --resolve {address}:127.0.0.1"
     browser = f'{curl} --cert-type P12 --cert "console.p12:$(< console.password)"'
-    assert "data-overview=\"{" in zk.run(f"{browser} {url}")
+    # The page does not wait for an overview that takes long.
+    until("the page has the overview", lambda: 'data-overview="{' in zk.run(f"{browser} {url}"))
     names = [server["name"] for server in healthy["servers"]]
     with session_at(zk, 0) as first, session_at(zk, 1) as second, session_at(zk, 2) as third:
         listed = json.loads(zk.run(f"{browser} {url}/api/v1/sessions"))
