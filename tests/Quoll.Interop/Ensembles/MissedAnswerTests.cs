@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
 
 namespace Quoll.Interop.Ensembles;
