@@ -49,8 +49,7 @@ internal sealed class ClientStream(EventLoop loop, MemoryConnection connection) 
         });
         if (wasClosed)
             throw MemoryConnection.ConnectionReset();
-        if (loop.Ask(() => connection.IsBackedUp))
-            await loop.WaitAsync(() => !connection.IsBackedUp, cancellationToken).ConfigureAwait(false);
+        await loop.Ask(connection.UntilRoomAsync).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     public override int Read(byte[] buffer, int offset, int count) =>

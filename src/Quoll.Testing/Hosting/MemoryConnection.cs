@@ -11,10 +11,10 @@ namespace Quoll.Testing.Hosting;
 /// <param name="loop">The ensemble's loop.</param>
 /// <param name="server">The client's server.</param>
 /// <param name="fault">The replies and messages to lose.</param>
-/// <param name="reading">Resumes clients that wait for data.</param>
+/// <param name="clients">Resumes clients that wait for data or for room. A test's clock waits for its work.</param>
 /// <param name="delay">The delay in each direction.</param>
 internal sealed class MemoryConnection(
-    EventLoop loop, ServerProcess server, ReplyFault fault, PipeScheduler reading, Func<TimeSpan> delay)
+    EventLoop loop, ServerProcess server, ReplyFault fault, PipeScheduler clients, Func<TimeSpan> delay)
     : ClientChannel(server.Clients)
 {
     /// <summary>As a socket's buffers do, the connection takes so many bytes that the client has not read.</summary>
@@ -29,8 +29,9 @@ internal sealed class MemoryConnection(
     private readonly FrameBuffer _inbox = new();
     private readonly FrameBuffer _outbox = new();
     private readonly Pipe _output =
-        new(new PipeOptions(readerScheduler: reading, pauseWriterThreshold: 0, useSynchronizationContext: false));
+        new(new PipeOptions(readerScheduler: clients, pauseWriterThreshold: 0, useSynchronizationContext: false));
 
+    private TaskCompletionSource? _room;
     private int _lostXid;
     private bool _losesReply;
     private bool _awaitsRoom;
@@ -44,8 +45,10 @@ internal sealed class MemoryConnection(
     /// <summary>True if the connection is closed. Later writes are lost.</summary>
     public bool HasEnded { get; private set; }
 
-    /// <summary>True if the client must wait before it writes more.</summary>
-    public bool IsBackedUp => _untaken > MaxUntaken && !HasEnded;
+    private bool IsBackedUp => _untaken > MaxUntaken && !HasEnded;
+
+    /// <summary>Completes when the client may write more.</summary>
+    public Task UntilRoomAsync() => IsBackedUp ? (_room ??= new()).Task : Task.CompletedTask;
 
     public void Open()
     {
@@ -105,6 +108,7 @@ internal sealed class MemoryConnection(
         Arrived.Append(_inbox.Bytes[..count]);
         _inbox.Remove(count);
         _untaken -= count;
+        ResumeWriter();
         Report(ChannelEvent.Received);
     }
 
@@ -141,6 +145,14 @@ internal sealed class MemoryConnection(
             server.Do(_ => what());
     }
 
+    private void ResumeWriter()
+    {
+        if (IsBackedUp || _room is not { } room)
+            return;
+        _room = null;
+        clients.Schedule(_ => room.SetResult(), null);
+    }
+
     private void SendWholeFrames()
     {
         List<byte> whole = [];
@@ -166,6 +178,7 @@ internal sealed class MemoryConnection(
         if (HasEnded)
             return;
         HasEnded = true;
+        ResumeWriter();
         Enter(ChannelState.Closed);
         _output.Writer.Complete(broken ? ConnectionReset() : null);
         server.Remove(this);

@@ -50,6 +50,26 @@ public sealed class ClientStreamTests
     }
 
     [Fact]
+    public async Task The_clock_waits_for_a_write_that_has_got_room()
+    {
+        var clock = new TestClock();
+        await using var zk = await Ensembles.StartAsync(new() { TimeProvider = clock });
+        zk.Faults.DelayClients(TimeSpan.FromMilliseconds(1));
+        for (var round = 0; round < 100; round++)
+        {
+            // The first part of a long frame.
+            var bytes = new Bytes().Int(200_000).Buffer(new byte[100_000]).ToArray();
+            using var stream = await zk.Servers[0].ConnectAsync(TestContext.Current.CancellationToken);
+            var writing = stream.WriteAsync(bytes, TestContext.Current.CancellationToken).AsTask();
+            Assert.False(writing.IsCompleted);
+
+            clock.Advance(TimeSpan.FromMilliseconds(1));
+
+            Assert.True(writing.IsCompletedSuccessfully);
+        }
+    }
+
+    [Fact]
     public async Task A_frame_that_is_too_long_ends_the_connection()
     {
         await using var zk = await Ensembles.StartAsync();
