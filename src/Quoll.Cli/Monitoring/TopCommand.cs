@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Quoll.Admin.Shapes;
+using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 
 namespace Quoll.Cli;
@@ -59,6 +60,9 @@ internal static class TopCommand
             invocation.Console.Flush();
             before = now;
         }
+
+        if (before?.State.Servers.All(server => server.Role == ServerRole.Silent) == true)
+            invocation.ExitCode = ExitCode.Refused;
     }
 
     // Uses the terminal's alternate screen, so that the previous text reappears at the end.

@@ -53,6 +53,14 @@ public sealed class ServerCommandTests(RecipeServers servers)
         Assert.Equal(1, (await nobody.RunAsync("health")).Code);
     }
 
+    [Theory]
+    [InlineData("top -n 1")]
+    [InlineData("top -n 2 --every 0.1 -o json")]
+    [InlineData("status")]
+    [InlineData("sessions")]
+    public async Task A_view_of_the_servers_fails_if_none_of_them_answers(string command) =>
+        Assert.Equal(1, (await new QuollShell($"127.0.0.1:{LoopbackPorts.Free()}").RunAsync(command.Split(' '))).Code);
+
     [Fact]
     public async Task A_server_that_does_not_list_its_clients_is_reported()
     {
