@@ -76,14 +76,16 @@ const ACLS = {
 
   async 'closed-meanwhile'() {
     await create('/closing');
+    await api('PUT', 'acls/closing', { acl: [entry('world', 'anyone'), ANN] });
     const page = await openToEdit('znodes/closing');
     await press('New child…');
     await page.fill('dialog .field input', 'pw');
+    await see('dialog >> text=Its ACL:');
     await close('/closing');
     await press('Create');
     await refused('The ACL of /closing has changed');
     assert.equal(await childrenOf('/closing'), 0);
-    await see('dialog >> text=digest:ann may do everything');
+    await see('dialog >> text=copied from /closing: digest:ann may do everything');
     await press('Create');
     await miss('dialog');
     assert.deepEqual(await aclOf('/closing/pw'), [ANN]);

@@ -25,6 +25,8 @@ export function CreateZnode({ parent, close, created }: { parent: Znode; close: 
     acl = useAcl(inherited.acl),
     [wasOpened, open] = useState(false),
     showsEditor = wasOpened || !inherited.acl.length || inherited.lost.length > 0;
+  // The root passes on only some of its entries, and an open parent none.
+  const isCopied = parent.path !== '/' && !isOpen(acl.entries);
   // A parent that was closed while the dialog was open must not get an open child unseen.
   const checkParent = async (entries: Acl[]) => {
     needWriting();
@@ -90,7 +92,7 @@ export function CreateZnode({ parent, close, created }: { parent: Znode; close: 
         <AclEditor acl={acl} />
       ) : (
         <p class="second">
-          {parent.path === '/' ? 'Its ACL' : `The ACL is copied from ${parent.path}`}: {describeAcl(acl.entries)}.{' '}
+          {isCopied ? `The ACL is copied from ${parent.path}` : 'Its ACL'}: {describeAcl(acl.entries)}.{' '}
           <button class="link" type="button" onClick={() => open(true)}>
             Change
           </button>
