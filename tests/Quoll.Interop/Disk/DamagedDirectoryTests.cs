@@ -138,7 +138,7 @@ public sealed class DamagedDirectoryTests
         File.Delete(Path.Combine(server.VersionDirectory, "log.1"));
         var run = await QuollRun.OfAsync(server.ConfigFile);
         Assert.Equal(DirectoryRefused, run.ExitCode);
-        Assert.Contains("none of the", run.Output, StringComparison.Ordinal);
+        Assert.Matches("none of the .* can copy all data from them.* restore a snapshot and the logs", run.Output);
     }
 
     private static Dictionary<string, byte[]> ReadSnapshots(ServerProcess server) =>

@@ -96,7 +96,7 @@ public sealed class FormerMemberTests : IAsyncDisposable
     [Fact]
     public async Task Reconfig_names_new_and_moved_voters_that_it_has_not_checked()
     {
-        await _ensemble.StartAsync("app", "reconfigEnabled=true");
+        await _ensemble.StartAsync("app", "reconfigEnabled=true", InitEnsemble.Patient);
         var entries = await EntriesAsync();
 
         Assert.DoesNotContain("Warning", await DryRunAsync(entries[..2]), StringComparison.Ordinal);
@@ -114,7 +114,7 @@ public sealed class FormerMemberTests : IAsyncDisposable
     [Fact]
     public async Task Rejoin_trusts_the_stored_members_of_a_running_server_and_warns_for_a_stopped_one()
     {
-        await _ensemble.StartAsync("app", "reconfigEnabled=true");
+        await _ensemble.StartAsync("app", "reconfigEnabled=true", InitEnsemble.Patient);
         var entries = await EntriesAsync();
         await _ensemble.RunAsync($"grep -v '^server\\.\\|^dynamicConfigFile' {Servers[0].ConfigFile} > stale.cfg\n"
             + $"echo {entries[0]} >> stale.cfg; echo {entries[2]} >> stale.cfg");
@@ -140,7 +140,7 @@ public sealed class FormerMemberTests : IAsyncDisposable
     [Fact]
     public async Task Doctor_names_the_file_that_keeps_an_emptied_member_from_voting()
     {
-        await _ensemble.StartAsync("app");
+        await _ensemble.StartAsync("app", InitEnsemble.Patient);
         await Servers[0].StopAsync();
         await _ensemble.RunAsync($"cd {Servers[0].VersionDirectory}; rm snapshot.* log.*");
 
@@ -159,5 +159,6 @@ public sealed class FormerMemberTests : IAsyncDisposable
 
     private async Task<string[]> EntriesAsync() => (await AsAdminAsync("quoll config | grep ^server")).Split('\n');
 
-    private Task<string> AsAdminAsync(string script) => _ensemble.RunAsAsync("admin", script);
+    private Task<string> AsAdminAsync(string script) =>
+        _ensemble.RunAsAsync("admin", Regex.Replace(script, "quoll (doctor|reconfig)", "$0 --timeout=10s"));
 }
