@@ -33,7 +33,13 @@ internal static class TopCommand
             else
                 await WriteAsync(invocation, TakeAsync, period, updates, invocation.Get(all));
 
-            Task<TopSample> TakeAsync() => TopSample.TakeAsync(survey, invocation, invocation.Get(sort) ?? "requests");
+            async Task<TopSample> TakeAsync()
+            {
+                var sample = await TopSample.TakeAsync(survey, invocation, invocation.Get(sort) ?? "requests");
+                var isEmpty = sample.State.Servers.All(server => server.Role == ServerRole.Silent);
+                invocation.ExitCode = isEmpty ? ExitCode.Refused : ExitCode.Clean;
+                return sample;
+            }
         }), every, count, sort, all);
     }
 
@@ -60,9 +66,6 @@ internal static class TopCommand
             invocation.Console.Flush();
             before = now;
         }
-
-        if (before?.State.Servers.All(server => server.Role == ServerRole.Silent) == true)
-            invocation.ExitCode = ExitCode.Refused;
     }
 
     // Uses the terminal's alternate screen, so that the previous text reappears at the end.
