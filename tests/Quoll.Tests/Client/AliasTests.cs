@@ -7,6 +7,7 @@ using Quoll.Protocol;
 namespace Quoll.Tests.Client;
 
 /// <summary>The package's aliases, with the real compiler. A "|" separates the files of a program.</summary>
+[Trait(Tier.Trait, Tier.Features)]
 public sealed class AliasTests : IDisposable
 {
     private const string Own = "public enum Permissions { Admin = 4 }";

@@ -10,6 +10,7 @@ namespace Quoll.Tests.Recipes;
 /// Runs each recipe, and the client alone, with the connection broken at each message, and with the call cancelled after each.
 /// Both sweeps also run with watch events that have no zxid.
 /// </summary>
+[Trait(Tier.Trait, Tier.Features)]
 public sealed class EachMessageTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);

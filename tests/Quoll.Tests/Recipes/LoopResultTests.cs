@@ -5,6 +5,7 @@ using Microsoft.CodeAnalysis.CSharp;
 namespace Quoll.Tests.Recipes;
 
 /// <summary>A loop would ignore its function's result, such as false for a failure, so that must not compile.</summary>
+[Trait(Tier.Trait, Tier.Features)]
 public sealed class LoopResultTests
 {
     private static readonly MetadataReference[] References =

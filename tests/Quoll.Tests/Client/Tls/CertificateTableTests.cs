@@ -11,6 +11,7 @@ namespace Quoll.Tests.Client.Tls;
 /// Gives each row of <see cref="CertificateTable"/> to the .NET client and to the shell. Windows and macOS build chains
 /// with their own libraries, so the client's part must also run there.
 /// </summary>
+[Trait(Tier.Trait, Tier.Features)]
 public sealed class CertificateTableTests : StoreScratch
 {
     private readonly CompanyCertificates _company = new();

@@ -166,6 +166,7 @@ public sealed class TlsFilesTests : StoreScratch
 
     // One attempt takes a third of a second. An attempt for each certificate would take minutes.
     [Fact]
+    [Trait(Tier.Trait, Tier.Features)]
     public async Task A_wrong_password_is_not_tried_for_each_certificate_of_a_bundle()
     {
         var key = Write("key", CompanyCertificates.Encrypted(_company.App, iterations: 600_000));

@@ -32,6 +32,7 @@ public sealed class EarlyApplyTests
 
     [Theory]
     [InlineData(Follower), InlineData(Leader), InlineData(Observer)]
+    [Trait(Tier.Trait, Tier.Features)]
     public void Writes_wait_for_the_disk_while_the_log_lacks_more_than_four_megabytes(long slow)
     {
         using var ensemble = KeepingEnsemble.Serves();
@@ -186,6 +187,7 @@ public sealed class EarlyApplyTests
     }
 
     [Fact]
+    [Trait(Tier.Trait, Tier.Features)]
     public void Writes_wait_while_too_many_copies_wait_for_a_snapshot()
     {
         using var ensemble = KeepingEnsemble.Serves(
