@@ -202,7 +202,6 @@ public sealed class LeaderSettingsTests : LoopScene, IDisposable
     [Theory]
     [InlineData(-1)]
     [InlineData(300_000, Traits = [Tier.Trait, Tier.Extended])]
-    [Trait(Tier.Trait, Tier.Features)]
     public async Task A_leader_waits_for_at_most_ten_seconds_of_the_real_clock(int loadTimeout)
     {
         AddProvider();

@@ -140,7 +140,6 @@ public sealed class CreateClientTests
     }
 
     [Fact]
-    [Trait(Tier.Trait, Tier.Features)]
     public async Task A_session_ends_only_if_its_client_is_cut_off_for_too_long()
     {
         await using var zk = await StartAsync(3);

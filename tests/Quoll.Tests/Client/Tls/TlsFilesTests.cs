@@ -164,16 +164,16 @@ public sealed class TlsFilesTests : StoreScratch
         Assert.DoesNotContain("expired on", await port.FirstAttemptAsync(() => tls), StringComparison.Ordinal);
     }
 
-    // One attempt takes a third of a second. An attempt for each certificate would take minutes.
+    // One attempt takes about three seconds. An attempt for each certificate would take most of an hour.
     [Fact]
     [Trait(Tier.Trait, Tier.Features)]
     public async Task A_wrong_password_is_not_tried_for_each_certificate_of_a_bundle()
     {
-        var key = Write("key", CompanyCertificates.Encrypted(_company.App, iterations: 600_000));
+        var key = Write("key", CompanyCertificates.Encrypted(_company.App, iterations: 6_000_000));
         var bundle = Write("bundle", Pem([_company.App, .. Enumerable.Repeat(_company.Root, 1000)]));
 
         await Assert.ThrowsAsync<ArgumentException>(() =>
-            Task.Run(() => TlsFromPemFiles(null, bundle, key, "wrong")).WaitAsync(TimeSpan.FromMinutes(1)));
+            Task.Run(() => TlsFromPemFiles(null, bundle, key, "wrong")).WaitAsync(TimeSpan.FromMinutes(10)));
     }
 
     [Theory]
