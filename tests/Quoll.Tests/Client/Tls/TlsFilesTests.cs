@@ -164,16 +164,15 @@ public sealed class TlsFilesTests : StoreScratch
         Assert.DoesNotContain("expired on", await port.FirstAttemptAsync(() => tls), StringComparison.Ordinal);
     }
 
-    // One attempt takes about three seconds. An attempt for each certificate would take most of an hour.
+    // One attempt takes at least a tenth of a second. An attempt for each certificate would take five minutes.
     [Fact]
-    [Trait(Tier.Trait, Tier.Features)]
     public async Task A_wrong_password_is_not_tried_for_each_certificate_of_a_bundle()
     {
-        var key = Write("key", CompanyCertificates.Encrypted(_company.App, iterations: 6_000_000));
-        var bundle = Write("bundle", Pem([_company.App, .. Enumerable.Repeat(_company.Root, 1000)]));
+        var key = Write("key", CompanyCertificates.Encrypted(_company.App, iterations: 200_000));
+        var bundle = Write("bundle", Pem([_company.App, .. Enumerable.Repeat(_company.Root, 3000)]));
 
         await Assert.ThrowsAsync<ArgumentException>(() =>
-            Task.Run(() => TlsFromPemFiles(null, bundle, key, "wrong")).WaitAsync(TimeSpan.FromMinutes(10)));
+            Task.Run(() => TlsFromPemFiles(null, bundle, key, "wrong")).WaitAsync(TimeSpan.FromMinutes(2)));
     }
 
     [Theory]
