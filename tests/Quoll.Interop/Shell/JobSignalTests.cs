@@ -32,10 +32,27 @@ public sealed class JobSignalTests : IAsyncLifetime
 
         Send(holder, signal);
         await holder.ExpectAsync("stopping");
-        Send(holder, signal, "TERM");
+        Send(holder, signal);
         await holder.ExpectAsync(Waiting);
 
         Assert.Equal(3, await holder.EndAsync());
+        Assert.Equal(["held", "stopping", Waiting], holder.Said);
+        await new QuollShell(_server.Address).DoAsync("lock", "/job", "--wait", "0", "--", "true");
+    }
+
+    [Fact]
+    public async Task Further_signals_add_no_message_and_do_not_prevent_the_release()
+    {
+        using var holder = Start("lock", "--default-signal");
+        await holder.ExpectAsync("held");
+        Send(holder, "INT");
+        await holder.ExpectAsync("stopping");
+
+        Send(holder, "TERM", "INT", "HUP");
+        await holder.ExpectAsync(Waiting);
+
+        // The message confirms only one signal. The handler of another can run after the release, and end the process.
+        Assert.Contains(await holder.EndAsync(), (int[])[3, 128 + 15, 128 + 2, 128 + 1]);
         Assert.Equal(["held", "stopping", Waiting], holder.Said);
         await new QuollShell(_server.Address).DoAsync("lock", "/job", "--wait", "0", "--", "true");
     }
