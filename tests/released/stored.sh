@@ -510,6 +510,40 @@ check_settings() {
   crash
 }
 
+# The server deletes an empty container that was used after the lock, so it has also checked the lock's path.
+containers_are_checked() {
+  printf '%s\n' 'create -c /empty' 'create /empty/child' 'delete /empty/child' | ask shell
+  await has_only_lock
+}
+
+has_only_lock() { [ "$(ask ls /)" = '[lock, zookeeper]' ]; }
+
+start_lock() { start lock znode.container.checkIntervalMs=100; }
+
+lock_has_data() {
+  containers_are_checked
+  ask ls /lock | diff <(echo '[keep]') -
+  ask get /lock | diff <(printf grüße) -
+}
+
+# The recipe creates the path as a container, and adds the child "keep" when the holder that stored the data leaves.
+write_lock_data() {
+  start_lock
+  "$quoll" lock /lock --timeout 40 -- "$quoll" set /lock grüße --timeout 40
+  lock_has_data
+  crash
+}
+
+# The released child is no contender, so the lock is free. A hold excludes others, and leaves the data in place.
+check_lock_data() {
+  local take=("$quoll" lock /lock --timeout 40 --wait 0 --conflict-exit-code)
+  start_lock
+  lock_has_data
+  "${take[@]}" 75 -- "${take[@]}" 0 -- false
+  lock_has_data
+  crash
+}
+
 write() {
   start data
   fill 40
@@ -540,6 +574,7 @@ write() {
   write_settings
   write_delay_and_pause
   write_changed_init
+  write_lock_data
   tar --create --gzip --numeric-owner --file="$archive" --exclude=./log --exclude='./zoo.cfg*' .
 }
 
@@ -578,6 +613,7 @@ check() {
   [ ! -d settings1 ] || check_settings
   [ ! -d delay ] || check_delay_and_pause
   [ ! -d changed ] || check_changed_init
+  [ ! -d lock ] || check_lock_data
 }
 
 case $1 in
