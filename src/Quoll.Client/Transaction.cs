@@ -70,6 +70,9 @@ public sealed class Transaction
     {
         public bool LacksAcl => Options.Acl is null && OpCode is OpCode.Create or OpCode.Create2
             or OpCode.CreateContainer or OpCode.CreateTtl or OpCode.CreateIfNotExists;
+
+        /// <summary>True for a create, a delete and a <c>setACL</c>.</summary>
+        public bool MayChangeAcl => OpCode is not (OpCode.SetData or OpCode.Check);
     }
 }
 

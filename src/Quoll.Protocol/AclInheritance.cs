@@ -4,7 +4,7 @@ namespace Quoll.Protocol;
 
 /// <summary>
 /// The ACL that a parent passes on, and the key <c>inheritAcls</c>: below its roots, the leader treats an open ACL as
-/// none. Elsewhere, clients with a login copy that ACL themselves.
+/// none. Elsewhere, clients copy that ACL themselves.
 /// </summary>
 internal sealed class AclInheritance
 {
@@ -66,16 +66,20 @@ internal sealed class AclInheritance
 
     /// <summary>
     /// The ACL of a child whose creator names none. Null if the parent has only temporary entries. Anybody may read
-    /// <c>/</c> so that probes can list it, which must not make a top-level znode public.
+    /// <c>/</c> so that probes can list it, which must not make a top-level znode public. Nor may a drop box, which
+    /// anybody may change, but only the named users may read.
     /// </summary>
     public static AclRow[]? PassedOn(AclRow[] parent, bool isRoot)
     {
         var acl = Lasting(parent);
         if (acl is [] && parent is not [])
             return null;
+        if (!IsOpen(acl) && !isRoot)
+            return acl;
+        var named = Array.FindAll(acl, entry => !IsForAnybody(entry));
         if (IsOpen(acl))
-            return Open;
-        return !isRoot ? acl : Array.FindAll(acl, entry => !IsForAnybody(entry)) is [_, ..] named ? named : Creator;
+            return named is [] || Array.Exists(acl, LetsAnybodyRead) ? Open : named;
+        return named is [] ? Creator : named;
     }
 
     /// <summary>True if a closed ACL becomes an open one. The temporary entries of a copy do not count.</summary>
@@ -105,6 +109,9 @@ internal sealed class AclInheritance
     // A znode's name may have these characters, but here they are more likely a wrong separator, comment or pattern.
     private static bool IsValidRoot(string path) =>
         ZnodePath.IsValid(Encoding.UTF8.GetBytes(path)) && !path.Any(" \"';#*$".Contains);
+
+    private static bool LetsAnybodyRead(AclRow entry) =>
+        entry.Permissions.HasFlag(Permissions.Read) && IsForAnybody(entry);
 
     // An ACL that has only temporary entries is not an empty one.
     private static bool StaysOpen(AclRow[] acl) =>

@@ -20,16 +20,21 @@ internal static class QueuePause
         }
 
         var acl = await client.RetryUntilTimeout(cancellation).GetAclAsync(queue.Taken).ConfigureAwait(false);
-        var options = new CreateOptions { Acl = CopyOf(acl.Entries, znode) };
+        var copy = CopyOf(client, acl.Entries);
+        if (copy is null && await client.GetNewAclAsync(znode, cancellation).ConfigureAwait(false) is not null)
+            throw new NoAuthException(ErrorCode.NoAuth, znode, $"{znode} was not created. {Failures.HiddenAcl}.");
+
+        // Below inheritAcls, the leader replaces the open ACL with the one that this client cannot read.
+        var options = new CreateOptions { Acl = copy ?? AclEntry.Open };
         await client.RetryUntilTimeout(cancellation).TryCreateAsync(znode, default, options).ConfigureAwait(false);
     }
 
     // A server sends no event about a znode to a client that may not read it. So the copy must keep every reader.
-    private static AclEntry[] CopyOf(AclEntry[] acl, string znode) => acl switch
+    private static AclEntry[]? CopyOf(ZooKeeperClient client, AclEntry[] acl) => acl switch
     {
         // The only entry has let this client read the ACL, so it is the client's own.
         [var own] when own.IsMasked => [new(own.Permissions, "auth", "")],
-        _ when !acl.Any(entry => entry.IsMasked) || QueueAcls.IsPublic(acl) => QueueAcls.ForCopy(acl),
-        _ => throw new NoAuthException(ErrorCode.NoAuth, znode, $"{znode} was not created. {Failures.HiddenAcl}."),
+        _ when !acl.Any(entry => entry.IsMasked) || QueueAcls.IsPublic(acl) => QueueAcls.ForCopy(client, acl),
+        _ => null,
     };
 }

@@ -18,13 +18,71 @@ public sealed class ParentAclMachineTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Without_a_login_or_with_a_default_ACL_a_create_is_one_request(bool hasDefault)
+    public void With_a_default_ACL_a_create_is_one_request(bool hasLogin)
     {
-        _driver = Connect(own => hasDefault ? own with { Tls = () => new(), DefaultAcl = AclEntry.Open } : own);
+        _driver = Connect(own => own with { Tls = hasLogin ? () => new() : null, DefaultAcl = AclEntry.Open });
 
         Create("/app/a");
 
         Assert.Equal([OpCode.Create2], Sent());
+    }
+
+    [Fact]
+    public void Without_a_login_only_the_first_of_many_creates_reads_an_open_parent()
+    {
+        ConnectWithoutLogin();
+
+        for (var number = 0; number < 10_000; number++)
+        {
+            Create($"/app/{number}");
+            Assert.Equal([OpCode.Create2], Sent());
+            Confirm();
+        }
+
+        Create("/app/9999/child");
+        Assert.Equal([OpCode.Create2], Sent());
+    }
+
+    [Fact]
+    public void Without_a_login_pipelined_pairs_of_a_parent_and_its_child_do_not_wait_in_turn()
+    {
+        ConnectWithoutLogin();
+        foreach (var number in Enumerable.Range(0, 20))
+            _ = (Create($"/app/{number}"), Create($"/app/{number}/child"));
+        Assert.Equal([OpCode.Create2, OpCode.Sync, OpCode.GetAcl], Sent());
+        Confirm();
+        Assert.Equal([OpCode.Create2, OpCode.Create2, OpCode.Sync], Sent().Take(3));
+
+        // The reads find /app/1 and /app. The other parents do not exist yet.
+        foreach (var (index, header) in _unanswered.Index())
+            Answer(header, index < 5 ? ErrorCode.Ok : ErrorCode.NoNode);
+
+        Assert.Equal(Enumerable.Repeat(OpCode.Create2, 37), Sent());
+    }
+
+    [Fact]
+    public void A_parent_in_use_is_read_again_without_a_wait_and_an_unused_one_is_forgotten()
+    {
+        ConnectWithoutLogin();
+
+        _driver.Suspend(11);
+        Create("/app/a");
+        Assert.Equal([OpCode.GetAcl, OpCode.Create2], Sent());
+        AnswerReads();
+        _driver.Suspend(61);
+        Create("/app/b");
+
+        Assert.Equal([OpCode.Sync, OpCode.GetAcl], Sent());
+    }
+
+    [Fact]
+    public void The_reads_of_parents_do_not_count_as_pending_requests()
+    {
+        _driver = Connect(options => options with { MaxPendingRequests = 2 });
+
+        Request[] creates = [Create("/app/a"), Create("/app/b")];
+
+        Assert.DoesNotContain(creates, create => create.IsDone);
     }
 
     [Fact]
@@ -111,6 +169,27 @@ public sealed class ParentAclMachineTests
     private static MachineDriver Connect(Func<ZooKeeperClientOptions, ZooKeeperClientOptions> adjust) =>
         new MachineDriver(adjust).Connect();
 
+    // The client then knows that /app is open.
+    private void ConnectWithoutLogin()
+    {
+        _driver = Connect(options => options);
+        Create("/app/first");
+        Assert.Equal(FirstRound, Sent());
+        AnswerReads();
+        Assert.Equal([OpCode.Create2], Sent());
+        Confirm();
+    }
+
+    private void Confirm() => _unanswered.ForEach(header => Answer(header, ErrorCode.Ok));
+
+    private void Answer(RequestHeader header, ErrorCode error) => _driver.Answer(header.Xid, 1, error, (ref writer) =>
+    {
+        if ((OpCode)header.Type == OpCode.Create2)
+            writer.Write(new Create2Response("/"u8, default));
+        else
+            writer.Write(new GetAclResponse(new JuteVector<Acl>(1, AclEntry.EncodedOpen), default));
+    });
+
     private CreateRequest Create(string path) => _driver.Submit(new CreateRequest("", path, default, default));
 
     private List<OpCode> Sent()
@@ -121,13 +200,6 @@ public sealed class ParentAclMachineTests
         return _unanswered.ConvertAll(header => (OpCode)header.Type);
     }
 
-    private void AnswerReads()
-    {
-        foreach (var header in _unanswered)
-        {
-            var error = (OpCode)header.Type == OpCode.GetAcl ? ErrorCode.Ok : ErrorCode.NoNode;
-            _driver.Answer(header.Xid, 1, error, (ref writer) =>
-                writer.Write(new GetAclResponse(new JuteVector<Acl>(1, AclEntry.EncodedOpen), default)));
-        }
-    }
+    private void AnswerReads() => _unanswered.ForEach(header =>
+        Answer(header, (OpCode)header.Type == OpCode.GetAcl ? ErrorCode.Ok : ErrorCode.NoNode));
 }

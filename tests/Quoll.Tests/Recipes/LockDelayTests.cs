@@ -85,7 +85,8 @@ public sealed class LockDelayTests
         var holds = 0;
         foreach (var client in clients.Skip(1))
         {
-            await client.GetSessionAsync(Token);
+            // A client's first create below a parent costs one more round trip.
+            await client.GetNewAclAsync("/lock/leases/first", Token);
             turns.Add(UseAsync(client));
             _clock.Advance(TimeSpan.Zero);
         }

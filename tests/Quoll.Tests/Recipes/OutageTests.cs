@@ -74,6 +74,7 @@ public sealed class OutageTests
         await using var zk = await Ensembles.StartAsync(new() { TimeProvider = _clock });
         var line = new MeteredLine(zk);
         await using var client = await ConnectAsync(zk, line);
+        await client.CreateAsync("/first");   // reads the ACL of the root
         zk.Faults.DropNextReply(OpCode.Create);
         line.FailAfter(1);
 

@@ -82,7 +82,7 @@ public sealed class RoundTripTests : LoopScene
     [Fact]
     public async Task A_member_joins_in_one_round_trip_and_leaves_in_two()
     {
-        await Admin.CreateAsync("/group");
+        await Client.CreateAsync("/group");
         Task<IAsyncDisposable>? joining = null;
 
         Assert.Equal(1, Count(() => joining = JoinAsync()));
@@ -99,8 +99,9 @@ public sealed class RoundTripTests : LoopScene
     {
         var path = string.Concat(Enumerable.Repeat("/a", depth));
 
+        // Two of them read the ACLs of the root, and of the new parents.
         Assert.Equal(
-            5, Count(() => Client.CreateAsync(path, "", new CreateOptions { CreatesParents = true }).AsTask()));
+            7, Count(() => Client.CreateAsync(path, "", new CreateOptions { CreatesParents = true }).AsTask()));
     }
 
     private Task<TransactionResult[]> FillAsync(int count) => Admin.CommitAsync(Enumerable.Range(0, count)
