@@ -65,7 +65,7 @@ public sealed class ConfigurationTests : IDisposable
     public async Task The_health_of_a_provider_that_does_not_follow_says_how_to_replace_its_copy()
     {
         await using var zk = await Ensembles.StartAsync();
-        LastGoodCopy.Write(_copy, new Dictionary<string, string?> { ["Colour"] = "grey" });
+        await File.WriteAllTextAsync(_copy, """{ "Colour": "grey" }""");   // as 0.2.2318 wrote it, without a path
         await zk.Servers[0].StopAsync();
 
         using var configuration = (ConfigurationRoot)Read(zk, follows: false);
@@ -73,6 +73,18 @@ public sealed class ConfigurationTests : IDisposable
         var health = HealthCheckResult.Healthy().WithSettingsOf(configuration);
         Assert.Equal(("grey", HealthStatus.Degraded), (configuration["Colour"], health.Status));
         Assert.Contains("only a restart or IConfigurationRoot.Reload", health.Description, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("/other")]
+    [InlineData("/chroot/config")]
+    public async Task The_copy_of_another_path_is_not_used(string earlier)
+    {
+        await using var zk = await Ensembles.StartAsync();
+        LastGoodCopy.Write(_copy, earlier, new Dictionary<string, string?> { ["Colour"] = "grey" });
+        await zk.Servers[0].StopAsync();
+
+        Assert.Throws<InvalidOperationException>(() => Read(zk));
     }
 
     [Fact]
@@ -107,7 +119,7 @@ public sealed class ConfigurationTests : IDisposable
 
         await logged.Task.WaitAsync(TimeSpan.FromSeconds(20));
         Assert.Null(configuration["Colour"]);
-        Assert.Equal("{}", await File.ReadAllTextAsync(_copy));
+        Assert.Empty(LastGoodCopy.TryRead(_copy, "/config", logs.CreateLogger(""))!);
     }
 
     [Fact]
