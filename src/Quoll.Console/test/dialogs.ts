@@ -181,7 +181,7 @@ const IMPORTS = {
     await create('/chosen', { '': 'old' });
     const page = await openToEdit('znodes/chosen');
     await press('Import…');
-    await page.selectOption('dialog select', 'replace');
+    await page.selectOption('dialog select', 'replace&acls=replace');
     await plan('/chosen', { path: '', data: 'old', acl: `digest:${ANN.id}:cdrwa` });
     await see('.plan:has-text("The ACL of /chosen changes")');
     await set('/chosen', 'newer');
@@ -189,11 +189,53 @@ const IMPORTS = {
     await refused('changed since the plan');
     assert.equal(await dataAt('/chosen'), 'newer');
 
-    await see('dialog:has-text("only together with the data") .main:disabled');
-    await page.check('text=Use the data in the file');
+    await see('dialog:has-text("1 znode exists with different data, which the import replaces")');
     await press('Import');
     await miss('dialog');
     assert.deepEqual([await dataAt('/chosen'), await aclOf('/chosen')], ['old', [ANN]]);
+  },
+
+  async 'stricter-acl'() {
+    await create('/same', { '': 'data' });
+    const page = await openToEdit('znodes/same');
+    await press('Import…');
+    await plan('/same', { path: '', data: 'data', acl: `digest:${ANN.id}:cdrwa` });
+    await see('.plan:has-text("the current ACL is kept")');
+    await page.selectOption('dialog select', 'replace');
+    await press('Show the plan');
+    await see('.plan:has-text("The ACL of /same changes")');
+    await press('Import');
+    await miss('dialog');
+    assert.deepEqual(await aclOf('/same'), [ANN]);
+  },
+
+  async 'repeated-import'() {
+    await create('/safe');
+    await close('/safe');
+    await openAsAnn('znodes/safe');
+    const lines = ['', '/a', '/a/b', '/c'].map(path => ({ path, data: 'secret' }));
+    for (const count of [2, 4]) {
+      await press('Import…');
+      await plan('/safe', ...lines.slice(0, count));
+      await see('.plan:has-text("the ACL of a closed parent")');
+      await press('Import');
+      await miss('dialog');
+    }
+    for (const { path } of lines) assert.deepEqual(await aclOf(`/safe${path}`), [ANN]);
+  },
+
+  async 'opened-meanwhile'() {
+    await create('/opening');
+    await close('/opening');
+    await openAsAnn('znodes/opening');
+    await press('Import…');
+    await plan('/opening/pw', { path: '', data: 'secret' });
+    await see('.plan:has-text("gets the ACL of a closed parent")');
+    await api('PUT', 'acls/opening', { acl: [entry('world', 'anyone'), ANN] });
+    await press('Import');
+    await refused('changed since the plan');
+    await see('.plan .warn:has-text("anyone can use 1 new znode")');
+    assert.equal(await childrenOf('/opening'), 0);
   },
 };
 

@@ -210,7 +210,7 @@ const REFUSALS = {
     await press('Import…');
     const buffer = Buffer.from('{"path":"","data":"","acl":"ip:10.0.0.1:r"}');
     await page.setInputFiles('dialog [type=file]', { name: 'a.txt', mimeType: 'text/plain', buffer });
-    await page.selectOption('dialog select', 'replace');
+    await page.selectOption('dialog select', 'replace&acls=replace');
     await press('Show the plan');
     await refused('permission');
   },

@@ -19,6 +19,10 @@ public sealed class ConsoleDialogTests(ConsoleCopy copy)
         _scenes.PlayAsync("missing-parents", "hopeless-import", "destination", "import-choices");
 
     [Fact]
+    public Task An_import_publishes_nothing_unannounced() =>
+        _scenes.PlayAsync("stricter-acl", "repeated-import", "opened-meanwhile");
+
+    [Fact]
     public Task A_failed_change_names_its_cause_and_keeps_the_input() =>
         _scenes.PlayAsync("large-value", "lost-answer", "editing-ends", "signed-out");
 

@@ -202,7 +202,8 @@ public sealed class RestorePlanTests(RecipeServers servers)
             var answer = await api.SendTextAsync(
                 HttpMethod.Post, $"import/{index}?existing=replace&acls={option}", body, status);
 
-            Assert.Equal(present == Writer, answer.Contains("may grant more write access", StringComparison.Ordinal));
+            var isKept = option == "" && acl != Ops;
+            Assert.Equal(isKept, answer.Contains("would revoke permissions", StringComparison.Ordinal));
             var (exported, _) = await shell.DoAsync($"export /{index}");
             Assert.StartsWith(Line(status == 200 ? "new" : "old", acl), exported, StringComparison.Ordinal);
         }

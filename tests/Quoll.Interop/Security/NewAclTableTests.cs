@@ -130,7 +130,7 @@ public sealed class NewAclTableTests
             await anybody.SyncAsync();
             var found = $"{await LetterAsync(cell.Path, creator)}{await LetterAsync(child, creator)}";
             var isSilentlyPublic = cell.Source != Source.None && found.AsSpan().ContainsAny('C', 'R')
-                && !said.Contains("Anyone can use", StringComparison.Ordinal);
+                && !said.Contains("Warning: anyone can use", StringComparison.Ordinal);
             if (found != Expected(setup, cell) || isSilentlyPublic)
                 wrong.Add($"{cell.Path}: {found}, not {Expected(setup, cell)}. {said}");
         }

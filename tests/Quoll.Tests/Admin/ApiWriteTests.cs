@@ -87,6 +87,25 @@ public sealed class ApiWriteTests : ApiScratch
     }
 
     [Fact]
+    public async Task An_import_writes_only_the_plan_that_it_confirms()
+    {
+        const string Request = "import/closed/new?existing=skip";
+        var plan = await PostAsync($"{Request}&dryRun=true", File());
+        await Ann.SetAclAsync("/closed", [.. AclEntry.Creator, .. AclEntry.ReadOnly]);
+
+        await PostAsync($"{Request}&planned={plan["planned"]}", File(), status: 409);
+        plan = await PostAsync($"{Request}&dryRun=true", File());
+        Assert.Null(await Ann.ExistsAsync("/closed/new"));
+        await PostAsync($"{Request}&planned={plan["planned"]}", File());
+
+        Assert.Equal("secret", (await Ann.GetAsync("/closed/new")).Text);
+        Assert.Contains("Warning: anyone can use 1 new znode", plan.ToJsonString(), StringComparison.Ordinal);
+        Assert.DoesNotContain("closed parent", plan.ToJsonString(), StringComparison.Ordinal);
+
+        static StringContent File() => new("""{"path":"","data":"secret"}""", null, "application/json");
+    }
+
+    [Fact]
     public async Task A_caller_stands_in_for_its_own_hidden_digest_but_not_for_that_of_another()
     {
         var own = new AclEntry(Permissions.Create | Permissions.Read, "auth", "");

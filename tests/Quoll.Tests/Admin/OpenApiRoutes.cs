@@ -82,7 +82,9 @@ internal static class OpenApiRoutes
         Post<Stream, ImportedAnswer>(
             "import", "Import a subtree. The body is an exported file, with one JSON record per line.", Znode,
             Required(Choice("existing", "The rule for conflicts; plan is a dry run.", "skip", "replace", "plan")),
-            Choice("acls", "The rule for the ACLs of existing znodes.", "keep", "replace")),
+            Choice("acls", "The rule for the ACLs of existing znodes.", "keep", "replace"),
+            Choice("dryRun", "Only return the plan.", "true", "false"),
+            Text("planned", "Refuse unless the plan is still that of the dry run that returned this value.")),
         Post<RestoreBody, RestoredAnswer>(
             "restore", "Undo a difference. The body needs since and until; dryRun only returns the plan.", Znode),
         Post<UndeleteBody, UndeletedAnswer>(

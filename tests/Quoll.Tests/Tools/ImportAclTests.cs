@@ -17,7 +17,8 @@ public sealed class ImportAclTests
     [Theory]
     [InlineData("/closed/new", true, true)]
     [InlineData("/closed/missing/new", true, true)]
-    [InlineData("/closed/new", false, false)]
+    [InlineData("/closed/new", false, true)]
+    [InlineData("/new", false, false)]
     [InlineData("/new", true, false)]
     public async Task One_notice_counts_the_znodes_that_become_closed(string root, bool hasLogin, bool closes)
     {
@@ -30,9 +31,24 @@ public sealed class ImportAclTests
         await plan.ApplyAsync(Assert.Fail);
 
         string[] notices = closes ? ["2 new znodes get the ACL of a closed parent"]
-            : hasLogin ? ["Anyone can use 2 new znodes without a login. The first is /new"] : [];
+            : hasLogin ? ["Warning: anyone can use 2 new znodes without a login. The first is /new"] : [];
         Assert.Equal(notices, plan.Notices.Select(line => line.Split(',')[0]));
         Assert.Equal(closes ? Closed : AclEntry.Open, await AclAsync(client, $"{root}/child"));
+    }
+
+    [Fact]
+    public async Task A_parent_that_is_opened_after_the_plan_gets_no_public_children()
+    {
+        await using var zk = await Ensembles.StartAsync(new() { ListenOnLoopback = true });
+        await using var client = Connect(zk, hasLogin: true);
+        await client.CreateAsync("/closed", default, new CreateOptions { Acl = Closed }, Token);
+        var plan = await PlanAsync(client, Overwrite.Nothing, ("/closed/new", null));
+        await client.SetAclAsync("/closed", [.. Closed, .. AclEntry.ReadOnly], -1, Token);
+
+        var refusal = await Assert.ThrowsAsync<CopyException>(() => plan.ApplyAsync(Assert.Fail));
+
+        Assert.Equal("Nothing was written.", refusal.Message);
+        Assert.Contains("has been opened", refusal.InnerException!.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -72,7 +88,7 @@ public sealed class ImportAclTests
 
         Assert.Collection(
             plan.Notices,
-            first => Assert.StartsWith("Anyone can use 2 new znodes", first, StringComparison.Ordinal),
+            first => Assert.StartsWith("Warning: anyone can use 2 new znodes", first, StringComparison.Ordinal),
             second => Assert.Contains("a temporary entry is added", second, StringComparison.Ordinal));
         Assert.Equal(acl, await AclAsync(client, "/app"));
         Assert.Equal(AclEntry.Open, await AclAsync(client, "/app/a"));

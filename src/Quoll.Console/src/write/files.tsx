@@ -63,42 +63,51 @@ function destinationOf(file: File | null, path: string) {
   return isOwn ? path : below(path, name);
 }
 
-const countsOf = ({ created, replaced, same }: Imported) => [created, replaced, same].join();
+/** The parameters of the API for each way to treat existing znodes. */
+const CHOICES = {
+  skip: 'Keep their data and ACLs',
+  replace: 'Replace the data, and an ACL only if that in the file is stricter',
+  'replace&acls=keep': 'Replace the data, and keep the ACLs even if more users can then read it',
+  'replace&acls=replace': 'Replace the data and the ACLs',
+};
 
-/** Shows what an import would do before it does it. */
+/** Shows what an import would do before it does it. The server writes nothing if that plan has changed. */
 export function ImportZnodes({ path, close, imported }: { path: string; close: () => void; imported: (path: string) => void }) {
   const [typed, type] = useState<string | null>(null),
     [lines, read] = useState<File | null>(null),
     [plan, set] = useState<Imported | null>(null),
-    [replaces, choose] = useState(false),
-    [acls, chooseAcls] = useState('');
+    [existing, choose] = useState('skip');
   const into = typed ?? destinationOf(lines, path),
-    differ = plan ? plan.replaced + plan.skipped : 0,
-    isContradictory = acls === 'replace' && differ > 0 && !replaces;
-  const send = (existing: string) =>
-    change<Imported>('POST', `import${encodePath(into)}?existing=${existing}${acls && existing !== 'skip' ? `&acls=${acls}` : ''}`, lines!);
+    differ = plan ? plan.replaced + plan.skipped : 0;
+  const send = (step: string) => change<Imported>('POST', `import${encodePath(into)}?existing=${existing}&${step}`, lines!);
   const pick = (event: Event) => {
     const [file] = (event.target as HTMLInputElement).files!;
     set(null);
     // The server gets the bytes, and refuses those that are not text. The browser would replace them.
     read(file ?? null);
   };
-  const submit = async () => {
-    const now = await send('plan');
+  const show = async () => {
+    set(null);
+    const now = await send('dryRun=true');
     if (!(now.created + now.replaced + now.same + now.skipped)) throw new Refusal('bad-request', 'The file contains no znodes.');
     set(now);
-    if (!plan) return false;
-    if (countsOf(now) !== countsOf(plan))
-      throw new Refusal('changed', 'The znodes have changed since the plan was shown. Check the new plan.');
-    await send((differ ? replaces : acls === 'replace') ? 'replace' : 'skip');
-    return into;
+    return false as const;
+  };
+  const write = async ({ planned }: Imported) => {
+    try {
+      await send(`planned=${planned}`);
+      return into;
+    } catch (refusal) {
+      if ((refusal as Refusal).code === 'changed') await show();
+      throw refusal;
+    }
   };
   return (
     <Ask
       title="Import znodes"
       action={plan ? 'Import' : 'Show the plan'}
-      isReady={lines !== null && !isContradictory}
-      submit={submit}
+      isReady={lines !== null}
+      submit={() => (plan ? write(plan) : show())}
       done={imported}
       close={close}
     >
@@ -120,17 +129,19 @@ export function ImportZnodes({ path, close, imported }: { path: string; close: (
         />
       </label>
       <label class="field">
-        ACLs of existing znodes
+        Existing znodes
         <select
-          value={acls}
+          value={existing}
           onChange={event => {
-            chooseAcls(event.currentTarget.value);
+            choose(event.currentTarget.value);
             set(null);
           }}
         >
-          <option value="">Replace only where the ACL in the file is stricter</option>
-          <option value="keep">Keep, even if more users can then read the data</option>
-          <option value="replace">Replace with the ACLs in the file</option>
+          {Object.entries(CHOICES).map(([value, text]) => (
+            <option key={value} value={value}>
+              {text}
+            </option>
+          ))}
         </select>
       </label>
       {plan && (
@@ -139,19 +150,12 @@ export function ImportZnodes({ path, close, imported }: { path: string; close: (
           {plan.same > 0 && ` ${plural(plan.same, 'znode already exists', 'znodes already exist')} with the same data.`}
         </p>
       )}
-      {plan && plan.plan.length > 0 && <PlanLines lines={plan.plan} />}
       {differ > 0 && (
-        <fieldset>
-          <legend class="warn">{plural(differ, 'znode exists', 'znodes exist')} with different data</legend>
-          <label>
-            <input type="radio" name="existing" checked={!replaces} onChange={() => choose(false)} /> Keep data and ACLs
-          </label>
-          <label>
-            <input type="radio" name="existing" checked={replaces} onChange={() => choose(true)} /> Use the data in the file
-          </label>
-        </fieldset>
+        <p class="warn">
+          {plural(differ, 'znode exists', 'znodes exist')} with different data, which the import {plan!.replaced ? 'replaces' : 'keeps'}.
+        </p>
       )}
-      {isContradictory && <p class="warn">ACLs can be replaced only together with the data. Change a choice.</p>}
+      {plan && plan.plan.length > 0 && <PlanLines lines={plan.plan} />}
     </Ask>
   );
 }

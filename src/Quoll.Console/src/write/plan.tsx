@@ -49,13 +49,19 @@ export function PlanText({ plan, trouble }: { plan: DeletePlan | null; trouble: 
 }
 
 const isListed = (line: string) => /^([-+~#] |\.\.\.$)/.test(line);
+const isWarning = (line: string) => line.startsWith('Warning: ');
 
 /** The plan of a restore or an import. Only its list of znodes scrolls, so that the warnings stay in view. */
 export function PlanLines({ lines }: { lines: string[] }) {
   const list = lines.filter(isListed).join('\n'),
-    remarks = lines.filter(line => !isListed(line));
+    remarks = lines.filter(line => !isListed(line) && !isWarning(line));
   return (
     <div class="plan stack">
+      {lines.filter(isWarning).map(line => (
+        <p key={line} class="warn">
+          {line}
+        </p>
+      ))}
       {list && (
         <pre class="command" tabIndex={0}>
           {list}
