@@ -77,9 +77,16 @@ internal sealed class AclInheritance
         if (!IsOpen(acl) && !isRoot)
             return acl;
         var named = Array.FindAll(acl, entry => !IsForAnybody(entry));
-        if (IsOpen(acl))
-            return named is [] || Array.Exists(acl, LetsAnybodyRead) ? Open : named;
-        return named is [] ? Creator : named;
+        if (!IsOpen(acl))
+            return named is [] ? Creator : named;
+        if (named is [] || Array.Exists(acl, LetsAnybodyRead))
+            return Open;
+
+        // If the named users create only by the entry for anybody, they keep its permissions.
+        var shared = Array.Exists(named, entry => entry.Permissions.HasFlag(Permissions.Create))
+            ? Permissions.None
+            : acl.Where(IsForAnybody).Aggregate(Permissions.None, (all, entry) => all | entry.Permissions);
+        return Array.ConvertAll(named, entry => entry with { Permissions = entry.Permissions | shared });
     }
 
     /// <summary>True if a closed ACL becomes an open one. The temporary entries of a copy do not count.</summary>

@@ -16,9 +16,15 @@ internal sealed record ImportQuery(Overwrite Overwrite, ImportMode Mode, string?
     /// <exception cref="ApiException">A parameter is invalid.</exception>
     public static ImportQuery Read(IQueryCollection query)
     {
-        var existing = query["existing"].ToString();
-        if (existing is not ("skip" or "replace" or "plan"))
-            throw ApiException.BadRequest("existing: expected skip, replace or plan.");
+        // A dry run has no parameter of its own, because a server that did not know that parameter would write.
+        var (existing, mode) = query["existing"].ToString() switch
+        {
+            ("skip" or "replace") and var chosen => (chosen, ImportMode.Write),
+            "plan-skip" => ("skip", ImportMode.DryRun),
+            "plan-replace" => ("replace", ImportMode.DryRun),
+            "plan" => ("replace", ImportMode.Undecided),
+            _ => throw ApiException.BadRequest("existing: expected skip, replace, plan, plan-skip or plan-replace."),
+        };
         var overwrite = (existing, query["acls"].ToString()) switch
         {
             ("skip", "") => Overwrite.Nothing,
@@ -28,13 +34,6 @@ internal sealed record ImportQuery(Overwrite Overwrite, ImportMode Mode, string?
             (_, "keep") => Overwrite.Data,
             (_, "replace") => Overwrite.DataAndAcl,
             _ => throw ApiException.BadRequest("acls: expected keep or replace."),
-        };
-        var mode = (existing, (string?)query["dryRun"]) switch
-        {
-            (_, not (null or "true" or "false")) => throw ApiException.BadRequest("dryRun: expected true or false."),
-            ("plan", _) => ImportMode.Undecided,
-            (_, "true") => ImportMode.DryRun,
-            _ => ImportMode.Write,
         };
         return new(overwrite, mode, query["planned"]);
     }

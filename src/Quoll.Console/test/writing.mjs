@@ -47,7 +47,7 @@ export function write({ method, topic, path, query, body, user, mock }) {
     case 'DELETE znodes':
       return { deleted: remove(path, query.get('zxid')) };
     case 'POST import':
-      return importLines(path, body, query.get('existing'), query.has('dryRun'));
+      return importLines(path, body, query.get('existing'));
     case 'DELETE sessions':
       mock.ended.add(path.slice(1));
       return {};

@@ -213,15 +213,15 @@ export function exportLines(path) {
   walk(existing(path), '', (node, below) => lines.push(JSON.stringify({ path: below || '/', text: String(node.data) })));
   return lines.join('\n') + '\n';
 }
-export function importLines(path, lines, existingOnes, isDryRun) {
+export function importLines(path, lines, existingOnes) {
   const counts = { created: 0, replaced: 0, same: 0, skipped: 0, plan: [], planned: '' };
   for (const line of lines.trim().split('\n')) {
     const { path: below, text: data } = JSON.parse(line),
       at = path + (below === '/' ? '' : below),
       there = find(at);
-    const what = !there ? 'created' : String(there.data) === data ? 'same' : existingOnes === 'replace' ? 'replaced' : 'skipped';
+    const what = !there ? 'created' : String(there.data) === data ? 'same' : existingOnes.endsWith('replace') ? 'replaced' : 'skipped';
     counts[what]++;
-    if (!isDryRun && ['created', 'replaced'].includes(what)) put(at, data);
+    if (!existingOnes.startsWith('plan') && ['created', 'replaced'].includes(what)) put(at, data);
   }
   return counts;
 }

@@ -48,7 +48,7 @@ internal sealed class KeptAcls(RestoreRules rules)
                 + "or restore. These commands add a temporary entry while they write. "
                 + (isHarmless ? "The entry is harmless, as it matches no user. " : "")
                 + $"An administrator of the znode can remove the entry with setAcl, or with quoll {command} "
-                + "--overwrite.",
+                + "--overwrite if the source names that znode's ACL.",
                 isFailure: left.Exists(IsOpenToOthers) && rules.Overwrite != Overwrite.Data);
         }
     }

@@ -210,10 +210,10 @@ public sealed class SeededAclTests : IAsyncDisposable
         // As the console does.
         async Task<(bool, string)> ImportAsync(string file)
         {
-            var request = $"import{place.Root}?existing={option}";
-            var (isPlanned, plan) = await PostAsync($"{request}&dryRun=true", file);
+            var request = $"import{place.Root}?existing=";
+            var (isPlanned, plan) = await PostAsync($"{request}plan-{option}", file);
             return isPlanned
-                ? await PostAsync($"{request}&planned={JsonNode.Parse(plan)!["planned"]}", file)
+                ? await PostAsync($"{request}{option}&planned={JsonNode.Parse(plan)!["planned"]}", file)
                 : (false, plan);
         }
     }
@@ -239,7 +239,11 @@ public sealed class SeededAclTests : IAsyncDisposable
             var isCopy = full.StartsWith(place.Root, StringComparison.Ordinal);
             var hasNewUser = znode.Acl.Any(entry => !above.Any(other => (other.Scheme, other.Id) == (entry.Scheme, entry.Id)));
             var isMoreOpen = (own & ~allowed) != 0 || (allowed == 0 && hasNewUser);
-            if (isMoreOpen && !(isCopy && place.Scene.NamesAclOf(full[place.Root.Length..])))
+            var isNamed = isCopy && place.Scene.NamesAclOf(full[place.Root.Length..]);
+
+            // An import that was told to open a parent does so last, and may have failed before.
+            var awaitsParent = place is { IsDone: false, Scene: { Way: AclWay.Import, Option: AclOption.ReplaceAcls } };
+            if (isMoreOpen && !isNamed && !awaitsParent)
                 place.Faults.Add($"{full} has {AclSets.Describe(znode.Acl)} below {AclSets.Describe(above)}. {said}");
             closed += own == 0 ? 1 : 0;
             readable += own != 0 && isCopy ? 1 : 0;

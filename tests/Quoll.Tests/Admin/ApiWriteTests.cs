@@ -89,12 +89,12 @@ public sealed class ApiWriteTests : ApiScratch
     [Fact]
     public async Task An_import_writes_only_the_plan_that_it_confirms()
     {
-        const string Request = "import/closed/new?existing=skip";
-        var plan = await PostAsync($"{Request}&dryRun=true", File());
+        const string Request = "import/closed/new?existing=skip", DryRun = "import/closed/new?existing=plan-skip";
+        var plan = await PostAsync(DryRun, File());
         await Ann.SetAclAsync("/closed", [.. AclEntry.Creator, .. AclEntry.ReadOnly]);
 
         await PostAsync($"{Request}&planned={plan["planned"]}", File(), status: 409);
-        plan = await PostAsync($"{Request}&dryRun=true", File());
+        plan = await PostAsync(DryRun, File());
         Assert.Null(await Ann.ExistsAsync("/closed/new"));
         await PostAsync($"{Request}&planned={plan["planned"]}", File());
 

@@ -81,9 +81,10 @@ internal static class OpenApiRoutes
             Hex("czxid", "Refuse unless the znode was created by this zxid.")),
         Post<Stream, ImportedAnswer>(
             "import", "Import a subtree. The body is an exported file, with one JSON record per line.", Znode,
-            Required(Choice("existing", "The rule for conflicts; plan is a dry run.", "skip", "replace", "plan")),
+            Required(Choice(
+                "existing", "The rule for conflicts; the values with plan are dry runs.",
+                "skip", "replace", "plan", "plan-skip", "plan-replace")),
             Choice("acls", "The rule for the ACLs of existing znodes.", "keep", "replace"),
-            Choice("dryRun", "Only return the plan.", "true", "false"),
             Text("planned", "Refuse unless the plan is still that of the dry run that returned this value.")),
         Post<RestoreBody, RestoredAnswer>(
             "restore", "Undo a difference. The body needs since and until; dryRun only returns the plan.", Znode),

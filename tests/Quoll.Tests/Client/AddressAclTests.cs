@@ -88,6 +88,28 @@ public sealed class AddressAclTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_reader_that_fills_a_drop_box_does_not_lock_its_owner_out()
+    {
+        AclEntry reader = Closed[0] with { Permissions = Permissions.Read }, owner = new(Permissions.All, "digest", "a:b");
+        await _other.SetAclAsync("/app", [reader, owner, new(Permissions.Create, "world", "anyone")]);
+
+        await _app.CreateAsync("/app/letter");
+
+        Assert.Equal(AclEntry.Open, (await _app.GetAclAsync("/app/letter")).Entries);
+    }
+
+    [Fact]
+    public async Task The_only_reader_of_a_drop_box_can_still_lock_there()
+    {
+        var (reader, changes) = (Closed[0] with { Permissions = Permissions.Read }, Permissions.All & ~Permissions.Read);
+        await _other.SetAclAsync("/app", [reader, new(changes, "world", "anyone")]);
+
+        await using var held = await new DistributedLock(_app, "/app/locks/one").AcquireAsync();
+
+        await AssertClosedAsync("/app/locks", held.Path);
+    }
+
+    [Fact]
     public async Task Anybody_can_still_fill_a_drop_box_and_is_refused_by_the_server_elsewhere()
     {
         await _other.SetAclAsync("/app", [new(Permissions.Create, "world", "anyone"), new(Permissions.All, "digest", "a:b")]);

@@ -76,6 +76,20 @@ public sealed class ParentAclMachineTests
     }
 
     [Fact]
+    public void The_ACL_from_a_read_only_server_is_not_remembered()
+    {
+        _driver = Connect(options => options);
+        Create("/app/a");
+        Sent();
+        foreach (var (index, header) in _unanswered.Index())
+            Answer(header, index == 0 ? ErrorCode.NotReadOnly : ErrorCode.Ok);
+
+        Create("/app/b");
+
+        Assert.Equal([OpCode.Create2, OpCode.Sync, OpCode.GetAcl], Sent());
+    }
+
+    [Fact]
     public void The_reads_of_parents_do_not_count_as_pending_requests()
     {
         _driver = Connect(options => options with { MaxPendingRequests = 2 });
@@ -201,5 +215,5 @@ public sealed class ParentAclMachineTests
     }
 
     private void AnswerReads() => _unanswered.ForEach(header =>
-        Answer(header, (OpCode)header.Type == OpCode.GetAcl ? ErrorCode.Ok : ErrorCode.NoNode));
+        Answer(header, (OpCode)header.Type is OpCode.GetAcl or OpCode.Sync ? ErrorCode.Ok : ErrorCode.NoNode));
 }

@@ -37,6 +37,18 @@ public sealed class ImportAclTests
     }
 
     [Fact]
+    public async Task Without_a_login_the_plan_shows_an_inherited_ACL_that_anybody_may_read()
+    {
+        await using var zk = await Ensembles.StartAsync(new() { ListenOnLoopback = true });
+        await using var client = Connect(zk, hasLogin: false);
+        await client.CreateAsync("/read", default, new CreateOptions { Acl = [.. Closed, .. AclEntry.ReadOnly] }, Token);
+
+        var plan = await PlanAsync(client, Overwrite.Nothing, ("/read/new", null));
+
+        Assert.Matches("^Warning: .* ip:127.0.0.1:cdrwa,world:anyone:r", Assert.Single(plan.Notices));
+    }
+
+    [Fact]
     public async Task A_parent_that_is_opened_after_the_plan_gets_no_public_children()
     {
         await using var zk = await Ensembles.StartAsync(new() { ListenOnLoopback = true });

@@ -79,7 +79,7 @@ export function ImportZnodes({ path, close, imported }: { path: string; close: (
     [existing, choose] = useState('skip');
   const into = typed ?? destinationOf(lines, path),
     differ = plan ? plan.replaced + plan.skipped : 0;
-  const send = (step: string) => change<Imported>('POST', `import${encodePath(into)}?existing=${existing}&${step}`, lines!);
+  const send = (choice: string) => change<Imported>('POST', `import${encodePath(into)}?existing=${choice}`, lines!);
   const pick = (event: Event) => {
     const [file] = (event.target as HTMLInputElement).files!;
     set(null);
@@ -88,17 +88,20 @@ export function ImportZnodes({ path, close, imported }: { path: string; close: (
   };
   const show = async () => {
     set(null);
-    const now = await send('dryRun=true');
+    const now = await send(`plan-${existing}`);
     if (!(now.created + now.replaced + now.same + now.skipped)) throw new Refusal('bad-request', 'The file contains no znodes.');
     set(now);
     return false as const;
   };
   const write = async ({ planned }: Imported) => {
     try {
-      await send(`planned=${planned}`);
+      await send(`${existing}&planned=${planned}`);
       return into;
     } catch (refusal) {
-      if ((refusal as Refusal).code === 'changed') await show();
+      const { code } = refusal as Refusal;
+      if (code === 'changed') await show();
+      // Some znodes may have been written, so a repetition needs a new plan.
+      if (code === 'unknown' || code === 'not-done') set(null);
       throw refusal;
     }
   };
