@@ -166,6 +166,43 @@ public sealed class LockHandoverTests : IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData("lock"), InlineData("leader")]
+    public async Task The_waiters_of_one_client_take_their_turns_without_a_list(string kind)
+    {
+        var line = new MeteredLine(_zk);
+        await using var client = _zk.CreateClient(line.Configure);
+        var waiting = Enumerable.Range(0, 30).Select(_ => Acquire(kind, client)).ToList();
+        line.Requests.Clear();
+
+        foreach (var (index, turn) in waiting.Index())
+        {
+            await using var held = await turn.WaitAsync(Timeout, Token);
+            _clock.Advance(TimeSpan.Zero);
+            Assert.Equal(index + 1, waiting.Count(each => each.IsCompleted));
+        }
+
+        Assert.DoesNotContain(OpCode.GetChildren2, line.Requests);
+    }
+
+    [Fact]
+    public async Task Waiters_of_the_same_client_that_give_up_do_not_pass_the_lock_on()
+    {
+        await JoinAsync();
+        var first = Acquire("lock");
+        using var stop = new CancellationTokenSource();
+        var holder = await JoinAsync();
+        for (var count = 0; count < 2; count++)
+            _ = new DistributedLock(_client, "/line").AcquireAsync(stop.Token).AsTask();
+        var waiting = Acquire("lock");
+        await DeleteAsync([(await new DistributedLock(_other, "/line").GetContendersAsync(Token))[0].Path]);
+
+        await (await first.WaitAsync(Timeout, Token)).DisposeAsync();
+        await stop.CancelAsync();
+
+        await AssertWaitsForAsync(holder, waiting);
+    }
+
     [Fact]
     public async Task A_registration_without_the_right_to_create_reports_another_owner_or_fails()
     {
