@@ -58,7 +58,7 @@ public sealed class ZooKeeperSession
     {
         get
         {
-            IsCountedOn = true;
+            CountOn();
             lock (_gate)
                 return _lease.Token;
         }
@@ -71,7 +71,7 @@ public sealed class ZooKeeperSession
     /// <summary>Returns a separate token for something that the program holds in this session.</summary>
     public SessionHold Hold()
     {
-        IsCountedOn = true;
+        CountOn();
         var hold = new SessionHold(this);
         lock (_gate)
         {
@@ -129,13 +129,15 @@ public sealed class ZooKeeperSession
     /// </summary>
     internal void CheckLease()
     {
-        if (!_hasLapsed && LeaseRemaining <= TimeSpan.Zero)
-            BeginLapse();
-        _lapse?.Cancel();
+        BeginLapse();
+        _lapse?.Wait();
     }
 
-    private void BeginLapse()
+    /// <summary>Like <see cref="CheckLease"/>, but does not wait for the tokens.</summary>
+    internal void BeginLapse()
     {
+        if (_hasLapsed || LeaseRemaining > TimeSpan.Zero)
+            return;
         lock (_gate)
         {
             // An answer may have renewed the lease meanwhile, or another thread has begun.
@@ -161,14 +163,16 @@ public sealed class ZooKeeperSession
         CheckLease();
     }
 
-    /// <summary>Fires <see cref="Ended"/>, after the lease's token and all holds.</summary>
+    /// <summary>Fires <see cref="Ended"/>, after the lease's token and all holds. It does not block.</summary>
     internal async Task NotifyEndedAsync()
     {
-        CheckLease();
+        BeginLapse();
         var callbacks = _lapse?.Finished ?? Task.CompletedTask;
         if (Callbacks.Place == CallbackPlace.OwnThreads)
         {
-            FireEndedAfter(callbacks);
+            // An await could continue on the pool.
+            _ = callbacks.WaitAsync(WaitTimeout, ClockThread.Instance).ContinueWith(
+                FireEnded, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
             return;
         }
 
@@ -177,11 +181,18 @@ public sealed class ZooKeeperSession
         await Callbacks.FireAsync(_ended).ConfigureAwait(false);
     }
 
-    // This has a thread of its own, and an await could continue on the pool.
-    private void FireEndedAfter(Task callbacks)
+    private void FireEnded(Task waited)
     {
-        callbacks.Wait(WaitTimeout);
-        new TokenBatch(Callbacks, [_ended], Margin).Cancel();
+        if (waited.Exception is not null)
+            _lapse!.FireRestAtOnce();
+        _ = new TokenBatch(Callbacks, [_ended], Margin);
+    }
+
+    private void CountOn()
+    {
+        if (!IsCountedOn && Callbacks.Place == CallbackPlace.OwnThreads)
+            TokenBatch.Prepare();
+        IsCountedOn = true;
     }
 
     internal void Forget(SessionHold hold)

@@ -73,6 +73,13 @@ internal static class AddressRace
         }
     }
 
+    /// <summary>Returns a new socket of the address's family, and the end point to which it can connect.</summary>
+    public static (Socket Socket, IPEndPoint Remote) SocketFor(IPAddress address, int port)
+    {
+        var remote = new IPEndPoint(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address, port);
+        return (new Socket(remote.AddressFamily, SocketType.Stream, ProtocolType.Tcp), remote);
+    }
+
     /// <summary>True if an attempt can end with this exception because of the network or the system.</summary>
     public static bool IsFailure(Exception e) => e is SocketException or IOException or NotSupportedException;
 
@@ -90,8 +97,7 @@ internal static class AddressRace
 
     private static async Task<NetworkStream> OpenStreamAsync(IPAddress address, int port, CancellationToken stop)
     {
-        var remote = new IPEndPoint(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address, port);
-        var socket = new Socket(remote.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        var (socket, remote) = SocketFor(address, port);
         try
         {
             socket.NoDelay = true;

@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Net;
+using System.Net.Sockets;
 using Quoll.Core.Quorum;
 using Quoll.Hosting;
+using Quoll.Protocol;
 
 namespace Quoll.Simulator;
 
@@ -13,7 +15,7 @@ internal sealed class SimNames(Simulation simulation)
 {
     private const string LoopbackOfDebian = "127.0.1.1";
     private readonly Dictionary<long, IPAddress> _addresses = simulation.Config.Members.Keys.ToDictionary(id => id, id => AddressOf(id, 0));
-    private readonly Dictionary<long, KnownAddresses> _known = [];
+    private readonly Dictionary<long, NameMemory> _known = [];
     private Dictionary<long, IPAddress> _answers = [];
     private int _moves;
 
@@ -25,7 +27,7 @@ internal sealed class SimNames(Simulation simulation)
     {
         if (_answers.Count == 0)
             OnUpdated();
-        _known[server.Id] = new KnownAddresses();
+        _known[server.Id] = new NameMemory(LookUp, TimeProvider.System) { Start = (_, lookUp) => lookUp() };
     }
 
     /// <summary>
@@ -66,15 +68,15 @@ internal sealed class SimNames(Simulation simulation)
         return message.CallBackAt(_addresses[server.Id]);
     }
 
-    private IPAddress[] Resolve(SimServer server, string host)
-    {
-        if (!IPAddress.TryParse(host, out _))
-            _known[server.Id].OnAnswer(host, AreAway ? null : [_answers[NumberIn(host)]]);
-        return _known[server.Id].Of(host);
-    }
+    // The lookup runs within the call.
+    private IPAddress[] Resolve(SimServer server, string host) =>
+        _known[server.Id].FindAsync(host, CancellationToken.None).Result;
+
+    private IPAddress[] LookUp(string host) =>
+        AreAway ? throw new SocketException((int)SocketError.TryAgain) : [_answers[NumberIn(host)]];
 
     private bool ListensAt(SimServer server, IPAddress address) => _addresses[server.Id].Equals(address)
-        && (!IsLoopbackAtHome(server) || KnownAddresses.IsHidden(
+        && (!IsLoopbackAtHome(server) || HiddenAddress.Is(
             IPAddress.Parse(LoopbackOfDebian), _addresses.Where(entry => entry.Key != server.Id).Select(entry => entry.Value)));
 
     private bool IsLoopbackAtHome(SimServer server) => simulation.Traits.OwnNameIsLoopback && server.Id == 1;

@@ -28,7 +28,7 @@ internal sealed class MemberRoutes(AdminSubject subject)
     /// <summary>The most questions to one member at a time. They count towards its <c>maxClientCnxns</c>.</summary>
     private const int MaxQuestions = 8;
 
-    private readonly ServerQuestions _questions = new(new FourLetterWord(Tls: null));
+    private readonly ServerQuestions _questions = new(new FourLetterWord(Tls: null) { LookupLimit = null });
     private readonly ConcurrentDictionary<long, SemaphoreSlim> _turns = new();
     private readonly ConcurrentDictionary<string, (long Until, WordAnswer Answer)> _refusals = new();
     private readonly Lock _gate = new();

@@ -42,7 +42,7 @@ internal sealed class ShellSurvey : IAsyncDisposable
     public ConcurrentDictionary<string, string> Failures { get; } = new();
 
     public static FourLetterWord WordsOf(Invocation invocation, Func<SslClientAuthenticationOptions>? tls) =>
-        new(tls) { Limit = invocation.Timeout ?? FourLetterWord.DefaultLimit };
+        new FourLetterWord(tls).Within(invocation.Timeout);
 
     /// <summary>Sends only <c>srvr</c> to these servers, and returns their answers in this order.</summary>
     public static Task<SurveyedServer[]> AskAsync(Invocation invocation, IEnumerable<string> servers) =>

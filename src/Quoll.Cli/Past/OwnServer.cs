@@ -17,7 +17,7 @@ internal static class OwnServer
     public static async Task<(SurveyedServer Answer, Zxid? End)> AskAsync(
         Invocation invocation, string server, Func<SslClientAuthenticationOptions>? tls)
     {
-        var words = new FourLetterWord(tls) { Limit = invocation.Timeout ?? Patience };
+        var words = new FourLetterWord(tls) { Limit = Patience }.Within(invocation.Timeout);
         var answer = (await ShellSurvey.AskAsync(words, [server], invocation.Stop))[0];
 
         // A full disk gets no further, and the disks of all members tend to fill together.

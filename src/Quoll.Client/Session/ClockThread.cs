@@ -4,7 +4,7 @@ namespace Quoll.Client.Session;
 
 /// <summary>
 /// Timers that need no thread pool. All share one thread, which runs while a timer exists, so a callback must not
-/// block. A timer has no period, and carries no execution context.
+/// block, start a thread, or call the program's code. A timer has no period, and carries no execution context.
 /// </summary>
 internal sealed class ClockThread : TimeProvider
 {
@@ -15,7 +15,9 @@ internal sealed class ClockThread : TimeProvider
     private readonly HashSet<Alarm> _alarms = [];
     private readonly long _start = Stopwatch.GetTimestamp();
     private TimeSpan _wakeAt;
-    private bool _isRunning;
+    private volatile bool _isRunning;
+
+    public bool IsRunning => _isRunning;
 
     private TimeSpan Now => Stopwatch.GetElapsedTime(_start);
 

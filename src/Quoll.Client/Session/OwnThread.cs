@@ -1,9 +1,34 @@
 namespace Quoll.Client.Session;
 
-/// <summary>Starts threads for work that must not wait for the program's thread pool.</summary>
+/// <summary>
+/// Starts threads for work that must not wait for the program's thread pool. A start waits until the new thread has
+/// run, which takes most of a second on an overloaded machine. So one thread makes all starts, and neither the
+/// <see cref="ClockThread"/> nor a client's lock waits for one. That thread stays while the clock runs.
+/// </summary>
 internal static class OwnThread
 {
-    /// <summary>Runs the work on a new thread, without the caller's context. False if the system refuses one.</summary>
+    private static readonly ThreadGroup Starter = new("Quoll starter", limit: 1, () => ClockThread.Instance.IsRunning)
+    {
+        Schedule = grow => grow(),
+    };
+
+    /// <summary>Starts the starting thread, so that the clock does not have to.</summary>
+    public static void Prepare() => Starter.KeepOne();
+
+    /// <summary>Runs an action that starts a thread.</summary>
+    public static void Post(Action start) => Starter.Run(start);
+
+    /// <summary>The same, ahead of the actions that wait.</summary>
+    public static void PostFirst(Action start) => Starter.Run(start, isUrgent: true);
+
+    /// <summary>Runs the work on a new thread, or on the pool if the system refuses one.</summary>
+    public static void Start(string name, Action work) => Post(() =>
+    {
+        if (!TryStart(name, work))
+            ThreadPool.UnsafeQueueUserWorkItem(static late => late(), work, preferLocal: false);
+    });
+
+    /// <summary>Blocks until the thread runs, without the caller's context. False if the system refuses one.</summary>
     public static bool TryStart(string name, Action work)
     {
         try
@@ -14,34 +39,6 @@ internal static class OwnThread
         catch (OutOfMemoryException)
         {
             return false;
-        }
-    }
-
-    /// <summary>Runs the work on a new thread, or on the pool if the system refuses one.</summary>
-    public static void Start(string name, Action work)
-    {
-        if (!TryStart(name, work))
-            ThreadPool.UnsafeQueueUserWorkItem(static late => late(), work, preferLocal: false);
-    }
-}
-
-/// <summary>A limited number of threads, for work that may hang in the program's code or in a lookup.</summary>
-internal sealed class ThreadQuota(string name, int limit)
-{
-    private int _running;
-
-    /// <summary>Runs the work on a new thread. False if the limit is reached, or the system refuses one.</summary>
-    public bool TryStart(Action work)
-    {
-        if (Interlocked.Increment(ref _running) <= limit && OwnThread.TryStart(name, Run))
-            return true;
-        Interlocked.Decrement(ref _running);
-        return false;
-
-        void Run()
-        {
-            work();
-            Interlocked.Decrement(ref _running);
         }
     }
 }

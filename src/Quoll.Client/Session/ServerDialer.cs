@@ -16,8 +16,9 @@ internal static class ServerDialer
     public static async ValueTask<Stream> DialAsync(
         ZooKeeperClientOptions options, ServerAddress server, CancellationToken cancellation)
     {
-        var dial = options.Connect ?? DialTcpAsync;
-        var stream = await dial(server.Host, server.Port, cancellation).ConfigureAwait(false);
+        var dial = options.Connect?.Invoke(server.Host, server.Port, cancellation)
+            ?? DialTcpAsync(options.Names, server, cancellation);
+        var stream = await dial.ConfigureAwait(false);
         return await SecureAsync(stream, options, server, blocks: false, cancellation).ConfigureAwait(false);
     }
 
@@ -114,12 +115,11 @@ internal static class ServerDialer
     [UnsafeAccessor(UnsafeAccessorKind.Method)]
     private static extern object MemberwiseClone(object original);
 
-    private static async ValueTask<Stream> DialTcpAsync(string host, int port, CancellationToken cancellation)
+    private static async ValueTask<Stream> DialTcpAsync(
+        NameMemory names, ServerAddress server, CancellationToken cancellation)
     {
-        // A name may resolve to several servers. Not all clients of a program should choose the same one.
-        var addresses = await HostAddresses.OfAsync(host, cancellation).ConfigureAwait(false);
-        Random.Shared.Shuffle(addresses);
-        var (stream, _) = await AddressRace.OpenAsync(addresses, port, AddressRace.Delay, cancellation)
+        var addresses = await names.RequireAsync(server.Host, cancellation).ConfigureAwait(false);
+        var (stream, _) = await AddressRace.OpenAsync(addresses, server.Port, AddressRace.Delay, cancellation)
             .ConfigureAwait(false);
         return stream;
     }

@@ -20,6 +20,8 @@ internal sealed class ServerList(IReadOnlyList<ServerAddress> servers, Random ra
 
     public int Count => _servers.Length;
 
+    public IReadOnlyList<ServerAddress> All => _servers;
+
     /// <summary>The longest time in which one server may accept the client.</summary>
     public TimeSpan Timeout => Lifetime.Earlier(options.SessionTimeout / _servers.Length, options.ConnectTimeout);
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Quoll.Protocol;
 
 namespace Quoll.Client.Session;
 
@@ -23,7 +24,8 @@ internal static class ServerProbe
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            return timeout.IsCancellationRequested ? "the server did not answer in time" : e.Message;
+            var isLate = timeout.IsCancellationRequested && e is not UnfinishedLookupException;
+            return isLate ? "the server did not answer in time" : e.Message;
         }
     }
 }

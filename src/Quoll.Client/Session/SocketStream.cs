@@ -39,11 +39,8 @@ internal sealed class SocketStream : Stream
     }
 
     /// <summary>Connects by the rules of <see cref="AddressRace"/>. The token also ends the stream.</summary>
-    public static SocketStream Open(string host, int port, CancellationToken ended)
+    public static SocketStream Open(IPAddress[] addresses, int port, CancellationToken ended)
     {
-        // A name may resolve to several servers. Not all clients of a program should choose the same one.
-        var addresses = HostAddresses.Of(host);
-        Random.Shared.Shuffle(addresses);
         var (waiting, running) = (new Queue<IPAddress>(addresses), new List<Socket>());
         var failure = new SocketException((int)SocketError.HostNotFound);
         try
@@ -128,8 +125,7 @@ internal sealed class SocketStream : Stream
 
     private static Socket Begin(IPAddress address, int port)
     {
-        var remote = new IPEndPoint(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address, port);
-        var socket = new Socket(remote.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        var (socket, remote) = AddressRace.SocketFor(address, port);
         try
         {
             (socket.NoDelay, socket.Blocking) = (true, false);

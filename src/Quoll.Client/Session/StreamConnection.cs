@@ -128,4 +128,10 @@ internal sealed class StreamConnection(SessionHost host, int number, ServerAddre
             throw new IOException(e.Message, e);
         }
     }
+
+    /// <summary>An operation that nobody awaits. An unexpected exception ends the program, and is not lost.</summary>
+    private sealed class Errand(Func<Task> run) : IThreadPoolWorkItem
+    {
+        public async void Execute() => await run().ConfigureAwait(false);
+    }
 }

@@ -1,10 +1,13 @@
+using Quoll.Protocol;
+
 namespace Quoll.Client.Session;
 
 /// <summary>
-/// A connection that needs no thread pool. A thread of its own opens and reads it, and any thread may send. Nothing
+/// A connection that needs no thread pool. A thread of the client opens and reads it, and any thread may send. Nothing
 /// here awaits: if a task completes just as its await begins, .NET continues on the pool.
 /// </summary>
-internal sealed class ThreadConnection(SessionHost host, int number, ServerAddress server, ThreadQuota threads)
+internal sealed class ThreadConnection(
+    SessionHost host, int number, ServerAddress server, NameSearch search, ThreadGroup threads)
     : Connection(host, number, server)
 {
     /// <summary>A caller or the clock has other work, so it leaves further writes to a new thread.</summary>
@@ -15,17 +18,16 @@ internal sealed class ThreadConnection(SessionHost host, int number, ServerAddre
 
     public override void Open()
     {
-        if (threads.TryStart(Run))
-            return;
-        Host.Schedule(new Errand(() =>
-        {
-            OnClosed("the client cannot start a thread for the connection; earlier attempts may hang in a name lookup");
-            return Task.CompletedTask;
-        }));
+        Delay = "the client is waiting for a thread; earlier attempts may hang in the program's code for TLS";
+        threads.Run(Run);
     }
 
-    /// <summary>Wakes the connection's thread, which closes the stream and ends.</summary>
-    public override void Close() => Ended.Cancel();
+    /// <summary>Wakes the connection's thread, which closes the stream, and can then serve the next attempt.</summary>
+    public override void Close()
+    {
+        threads.Withdraw(Run);
+        Ended.Cancel();
+    }
 
     public override void Execute()
     {
@@ -61,7 +63,10 @@ internal sealed class ThreadConnection(SessionHost host, int number, ServerAddre
     {
         try
         {
-            _socket = SocketStream.Open(Server.Host, Server.Port, Ended.Token);
+            Delay = NameMemory.Unfinished(Server.Host);
+            var addresses = search.Find(Server.Host, Ended.Token);
+            Delay = null;
+            _socket = SocketStream.Open(addresses, Server.Port, Ended.Token);
             return ServerDialer.Secure(_socket, Host.Options, Server);
         }
 #pragma warning disable CA1031 // The program's own code for TLS may throw any exception.

@@ -1,17 +1,18 @@
-using System.Diagnostics;
-
 namespace Quoll.Client.Session;
 
 /// <summary>
 /// Tokens that fire together, such as those of all holds of a session. .NET runs a token's callbacks either on the
-/// thread that cancels it, or on the pool. So a thread of the batch cancels the tokens one by one, and waiting callers
-/// add further threads, because a callback may block.
+/// thread that cancels it, or on the pool. So the process's threads for callbacks cancel the tokens one by one, taking
+/// the batches in turn. If a callback blocks, a further thread goes on.
 /// </summary>
 internal sealed class TokenBatch
 {
     private static readonly TimeSpan MinPatience = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan AddThreadEvery = TimeSpan.FromMilliseconds(2);
-    private static readonly ThreadQuota Threads = new("Quoll callbacks", limit: 64);
+
+    private static readonly ThreadGroup Threads = new("Quoll callbacks", limit: 64, () => ClockThread.Instance.IsRunning)
+    {
+        Schedule = OwnThread.PostFirst,
+    };
 
     [ThreadStatic]
     private static bool _isCallbackThread;
@@ -19,13 +20,12 @@ internal sealed class TokenBatch
     private readonly Callbacks _callbacks;
     private readonly CancellationTokenSource[] _sources;
     private readonly TaskCompletionSource _finished = new();
-    private readonly long _start = Stopwatch.GetTimestamp();
-    private readonly TimeSpan _patience;
+    private readonly ITimer? _deadline;
     private volatile bool _areCancelled;
     private int _taken;
     private int _done;
 
-    /// <summary>With <see cref="CallbackPlace.OwnThreads"/>, no token fires before <see cref="Cancel"/>.</summary>
+    /// <summary>Begins to fire the tokens. With <see cref="CallbackPlace.OwnThreads"/>, it does not block.</summary>
     /// <param name="callbacks">Runs the callbacks.</param>
     /// <param name="sources">The tokens, in their order.</param>
     /// <param name="margin">
@@ -35,11 +35,16 @@ internal sealed class TokenBatch
     public TokenBatch(Callbacks callbacks, CancellationTokenSource[] sources, TimeSpan margin)
     {
         (_callbacks, _sources) = (callbacks, sources);
-        _patience = margin * 0.75 > MinPatience ? margin * 0.75 : MinPatience;
-        if (callbacks.Place == CallbackPlace.OwnThreads)
+        if (callbacks.Place != CallbackPlace.OwnThreads)
+        {
+            FireRestAtOnce();
+            _areCancelled = true;
             return;
-        FireRestAtOnce();
-        _areCancelled = true;
+        }
+
+        var patience = margin * 0.75 > MinPatience ? margin * 0.75 : MinPatience;
+        _deadline = ClockThread.Instance.CreateTimer(_ => FireRestAtOnce(), null, patience, Timeout.InfiniteTimeSpan);
+        Threads.Run(FireNext);
     }
 
     /// <summary>True on a thread that runs the callbacks of a batch.</summary>
@@ -48,38 +53,41 @@ internal sealed class TokenBatch
     /// <summary>Completes after the last callback.</summary>
     public Task Finished => _finished.Task;
 
-    /// <summary>Returns when all tokens are cancelled. Their callbacks may still run. Any thread may call it.</summary>
-    public void Cancel()
+    /// <summary>Lets a thread stand by, so that the first token does not wait for the start of one.</summary>
+    public static void Prepare() => Threads.KeepOne();
+
+    /// <summary>Returns when all tokens are cancelled. Their callbacks may still run.</summary>
+    public void Wait()
     {
-        while (!_areCancelled)
-        {
-            if (Stopwatch.GetElapsedTime(_start) > _patience)
-                FireRestAtOnce();
-            else if (Volatile.Read(ref _taken) < _sources.Length)
-                Threads.TryStart(Run);
-            if (SpinWait.SpinUntil(AreCancelled, AddThreadEvery))
-                _areCancelled = true;
-        }
+        if (_areCancelled)
+            return;
+        SpinWait.SpinUntil(AreCancelled);
+        _areCancelled = true;
+    }
+
+    /// <summary>Cancels the tokens that no thread has taken, and leaves their callbacks to the pool.</summary>
+    public void FireRestAtOnce()
+    {
+        while (TryTake() is { } source)
+            _ = FireAsync(source);
+        _deadline?.Dispose();
     }
 
     private bool AreCancelled() => Array.TrueForAll(_sources, static source => source.IsCancellationRequested);
 
     private CancellationTokenSource? TryTake() => _sources.ElementAtOrDefault(Interlocked.Increment(ref _taken) - 1);
 
-    private void Run()
+    private void FireNext()
     {
+        if (TryTake() is not { } source)
+            return;
+        if (source == _sources[^1])
+            _deadline!.Dispose();
+        else
+            Threads.Run(FireNext);
         _isCallbackThread = true;
-        while (TryTake() is { } source)
-        {
-            _callbacks.FireHere(source);
-            OnDone();
-        }
-    }
-
-    private void FireRestAtOnce()
-    {
-        while (TryTake() is { } source)
-            _ = FireAsync(source);
+        _callbacks.FireHere(source);
+        OnDone();
     }
 
     private async Task FireAsync(CancellationTokenSource source)

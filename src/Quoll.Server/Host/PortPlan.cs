@@ -56,7 +56,7 @@ internal sealed class PortPlan(ServerConfig config, ILogger logger)
             logger.OwnAddressUnknown(host);
         if (_quorum.ListenOnAllAddresses)
             return null;
-        if (address is null || !KnownAddresses.IsHidden(address, OtherMachines()))
+        if (address is null || !HiddenAddress.Is(address, OtherMachines()))
             return address;
         logger.OwnAddressIsLoopback(host, address.ToString());
         return null;

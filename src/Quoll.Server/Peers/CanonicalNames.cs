@@ -11,25 +11,32 @@ namespace Quoll.Server.Peers;
 /// </summary>
 internal sealed class CanonicalNames
 {
-    private readonly ConcurrentDictionary<string, string> _known = new(StringComparer.OrdinalIgnoreCase);
+    private readonly ConcurrentDictionary<string, Task<string?>> _known = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Returns the host itself if it has no other name.</summary>
     public async Task<string> OfAsync(string host, CancellationToken end)
     {
-        if (_known.TryGetValue(host, out var known))
-            return known;
+        // The lookups may outlast one login. Their answer then serves the next.
+        var lookup = _known.AddOrUpdate(
+            host, FindAsync, (_, last) => last is { IsCompleted: true, Result: null } ? FindAsync(host) : last);
+        await ((Task)lookup).WaitAsync(end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return (lookup.IsCompleted ? await lookup : null) ?? host;
+    }
+
+    private static async Task<string?> FindAsync(string host)
+    {
         try
         {
-            var addresses = await HostAddresses.OfAsync(host, end).WaitAsync(end);
+            var addresses = await NameMemory.Shared.RequireAsync(host, CancellationToken.None);
             if (addresses.OrderBy(one => one.AddressFamily != AddressFamily.InterNetwork).FirstOrDefault() is not { } address)
-                return host;
-            var entry = await Dns.GetHostEntryAsync(address).WaitAsync(end);
-            return entry.AddressList.Contains(address) ? _known[host] = entry.HostName : host;
+                return null;
+            var entry = await Dns.GetHostEntryAsync(address);
+            return entry.AddressList.Contains(address) ? entry.HostName : null;
         }
-        catch (Exception e) when (e is SocketException or ArgumentException or OperationCanceledException)
+        catch (Exception e) when (e is SocketException or ArgumentException)
         {
             // The host is unknown or 0.0.0.0, or the name server is down. If the login fails, its message has the name that was used.
-            return host;
+            return null;
         }
     }
 }

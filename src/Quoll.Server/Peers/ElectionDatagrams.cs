@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Quoll.Core;
+using Quoll.Protocol;
 using Quoll.Server.Config;
 using Quoll.Server.Loop;
 using Quoll.Server.Ports;

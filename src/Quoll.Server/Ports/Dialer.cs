@@ -11,7 +11,7 @@ internal sealed class Dialer(TimeSpan timeout, bool keepAlive, Func<Socket, Sock
     /// <summary>The time after which names are tried although the preferred address may still answer.</summary>
     private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(100);
 
-    public NameMemory Names { get; init; } = new(host => HostAddresses.OfAsync(host, CancellationToken.None));
+    public NameMemory Names { get; init; } = NameMemory.Shared;
 
     /// <summary>The connection, or why there is none.</summary>
     public async Task<(ConnectionContext? Connection, string Why)> ConnectAsync(
@@ -72,6 +72,7 @@ internal sealed class Dialer(TimeSpan timeout, bool keepAlive, Func<Socket, Sock
         {
             return (null, found is [var stale, ..]
                 ? $"the name {host} resolves to {stale}, which is now the address of another member"
+                : waitTimeout.IsCancellationRequested ? NameMemory.Unfinished(host)
                 : $"the name {host} can't be resolved");
         }
 

@@ -30,21 +30,34 @@ internal sealed record FourLetterWord(Func<SslClientAuthenticationOptions>? Tls)
     /// <summary>The time for the connection and the answer.</summary>
     public TimeSpan Limit { get; init; } = DefaultLimit;
 
+    /// <summary>
+    /// The time for the lookup of a name, before <see cref="Limit"/> begins; null if that includes the lookup. By default,
+    /// a resolver waits 5 s for each of two dead name servers before it asks the third.
+    /// </summary>
+    public TimeSpan? LookupLimit { get; init; } = TimeSpan.FromSeconds(12);
+
     /// <summary>A session that proves the caller's identities must connect through this, like the words.</summary>
     public OrderedDialer Dialer { get; init; } = new();
 
     /// <summary>Returns why the caller refuses the server after the handshake; null if it accepts the server.</summary>
     public Func<CancellationToken, Task<string?>>? AfterHandshake { get; init; }
 
+    /// <summary>Applies a user's timeout, if there is one. It includes the lookup.</summary>
+    public FourLetterWord Within(TimeSpan? timeout) =>
+        timeout is { } limit ? this with { Limit = limit, LookupLimit = null } : this;
+
     /// <summary>Without a word, this only checks that the port accepts a connection.</summary>
     public async Task<WordAnswer> AskAsync(string server, string? word, CancellationToken stop)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        end.CancelAfter(Limit);
+        end.CancelAfter(LookupLimit ?? Limit);
         var (isConnected, isSecured, invalidity) = (false, false, default(string));
         try
         {
-            await using var plain = await ConnectAsync(server, end.Token);
+            var addresses = await Dialer.Resolve(HostOf(server), end.Token);
+            if (LookupLimit is not null)
+                end.CancelAfter(Limit);
+            await using var plain = await Dialer.ConnectToAsync(addresses, HostOf(server), PortOf(server), end.Token);
             if (word is null)
                 return new(Contact.Answered, "", "");
             isConnected = true;
@@ -94,7 +107,7 @@ internal sealed record FourLetterWord(Func<SslClientAuthenticationOptions>? Tls)
 
     /// <summary>Connects to a server, for a caller that reads a long answer itself.</summary>
     public async Task<Stream> OpenAsync(string server, CancellationToken stop) =>
-        await SecureAsync(await ConnectAsync(server, stop), server, _ => { }, stop);
+        await SecureAsync(await Dialer.ConnectAsync(HostOf(server), PortOf(server), stop), server, _ => { }, stop);
 
     private static string HostOf(string server) => server[..server.LastIndexOf(':')].Trim('[', ']');
 
@@ -116,6 +129,7 @@ internal sealed record FourLetterWord(Func<SslClientAuthenticationOptions>? Tls)
 
     private (Contact, string Why) Explain(Exception e, bool isConnected) => e switch
     {
+        UnfinishedLookupException => (Contact.Unreached, e.Message),
         OperationCanceledException => isConnected
             ? (Contact.Late, $"it accepted the connection, but timed out after {Limit.TotalSeconds:0.###} s")
             : (Contact.Unreached, $"the connection timed out after {Limit.TotalSeconds:0.###} s"),
@@ -126,8 +140,8 @@ internal sealed record FourLetterWord(Func<SslClientAuthenticationOptions>? Tls)
         _ => (Contact.Reset, e.InnerException is SocketException ? "it has reset the connection" : e.Message),
     };
 
-    private ValueTask<Stream> ConnectAsync(string server, CancellationToken stop) => Dialer.ConnectAsync(
-        HostOf(server), int.Parse(server[(server.LastIndexOf(':') + 1)..], CultureInfo.InvariantCulture), stop);
+    private static int PortOf(string server) =>
+        int.Parse(server[(server.LastIndexOf(':') + 1)..], CultureInfo.InvariantCulture);
 
     private async Task<Stream> SecureAsync(Stream plain, string server, Action<string?> onCheck, CancellationToken stop)
     {

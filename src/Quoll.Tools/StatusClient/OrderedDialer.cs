@@ -17,12 +17,15 @@ internal sealed class OrderedDialer
 
     private readonly ConcurrentDictionary<(string Host, int Port), IPAddress> _answered = new();
 
-    public Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = HostAddresses.OfAsync;
+    public Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = NameMemory.Shared.RequireAsync;
 
     /// <exception cref="SocketException">The name does not resolve, or all its addresses have failed.</exception>
-    public async ValueTask<Stream> ConnectAsync(string host, int port, CancellationToken stop)
+    public async ValueTask<Stream> ConnectAsync(string host, int port, CancellationToken stop) =>
+        await ConnectToAsync(await Resolve(host, stop), host, port, stop);
+
+    /// <summary>The same, with the addresses that <see cref="Resolve"/> has returned.</summary>
+    public async ValueTask<Stream> ConnectToAsync(IPAddress[] addresses, string host, int port, CancellationToken stop)
     {
-        var addresses = await Resolve(host, stop);
         if (_answered.TryGetValue((host, port), out var kept) && addresses.Contains(kept))
         {
             try

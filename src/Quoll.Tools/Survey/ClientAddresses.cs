@@ -68,7 +68,7 @@ internal sealed class ClientAddresses(EnsembleConfig ensemble, bool usesTls, int
         try
         {
             var host = address[..address.LastIndexOf(':')].Trim('[', ']');
-            return await HostAddresses.OfAsync(host, CancellationToken.None).WaitAsync(Timeout);
+            return await NameMemory.Shared.RequireAsync(host, CancellationToken.None).WaitAsync(Timeout);
         }
         catch (Exception e) when (e is SocketException or TimeoutException)
         {

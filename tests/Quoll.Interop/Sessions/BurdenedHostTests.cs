@@ -42,11 +42,48 @@ public sealed class BurdenedHostTests
         await program.FinishAsync();
     }
 
-    [Fact]
-    public async Task Replies_that_wait_for_a_blocked_pool_are_limited_and_do_not_cost_the_lock()
+    [Theory]
+    [InlineData(nameof(BurdenedProgram.PileUpReplies)), InlineData(BurdenedProgram.WithWatches)]
+    public async Task Replies_that_wait_for_a_blocked_pool_are_limited_and_do_not_cost_the_lock(string scene)
     {
         await using var server = await StartAsync();
-        using var program = Play(nameof(BurdenedProgram.PileUpReplies), server.Address);
+        using var program = Play(scene, server.Address);
+
+        await program.FinishAsync();
+    }
+
+    [Fact]
+    public async Task Many_clients_lose_their_leases_and_reconnect_although_no_thread_starts_and_a_listener_blocks()
+    {
+        await using var server = await StartAsync("maxClientCnxns=0");
+        using var program = Play(nameof(BurdenedProgram.LoseManyLeases), server.Address);
+        await program.ExpectAsync("ok blocked");
+
+        server.Suspend();
+        await program.ExpectAsync("ok lost");
+        server.Resume();
+
+        await program.FinishAsync();
+    }
+
+    [Fact]
+    public async Task Beside_a_blocked_pool_Dispose_returns_and_frees_the_lock()
+    {
+        await using var server = await StartAsync();
+        using var program = Play(nameof(BurdenedProgram.Close), server.Address);
+
+        await program.FinishAsync();
+
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        await Deadline.UntilAsync(
+            WaitTimeout, "the lock is free", async () => await client.ExistsAsync("/lock") is null or { NumChildren: 0 });
+    }
+
+    [Fact]
+    public async Task A_listener_of_the_metrics_that_throws_does_not_end_the_process()
+    {
+        await using var server = await StartAsync();
+        using var program = Play(nameof(BurdenedProgram.FailInListeners), server.Address);
 
         await program.FinishAsync();
     }

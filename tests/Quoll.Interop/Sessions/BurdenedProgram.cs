@@ -1,5 +1,7 @@
 using System.Diagnostics;
+using System.Diagnostics.Metrics;
 using Quoll.Client;
+using Quoll.Client.Session;
 using Quoll.Protocol;
 using Quoll.Recipes;
 
@@ -15,6 +17,9 @@ internal sealed class BurdenedProgram
 
     /// <summary>The scene <see cref="LoseLease"/>, with a clock whose timers need the pool.</summary>
     public const string OwnClock = nameof(OwnClock);
+
+    /// <summary>The scene <see cref="PileUpReplies"/>, with reads that set watches.</summary>
+    public const string WithWatches = nameof(WithWatches);
 
     public const int LargeWrites = 20;
 
@@ -38,7 +43,11 @@ internal sealed class BurdenedProgram
         var (seconds, play) = scene switch
         {
             nameof(Resume) => (120, (Action<BurdenedProgram>)(program => program.Resume())),
-            nameof(PileUpReplies) => (18, program => program.PileUpReplies()),
+            nameof(PileUpReplies) => (18, program => program.PileUpReplies(withWatches: false)),
+            WithWatches => (18, program => program.PileUpReplies(withWatches: true)),
+            nameof(LoseManyLeases) => (12, program => program.LoseManyLeases()),
+            nameof(Close) => (120, program => program.Close()),
+            nameof(FailInListeners) => (120, program => program.FailInListeners()),
             nameof(LoseLease) or OwnClock => (12, program => program.LoseLease()),
             nameof(JamCallbacks) => (4, program => program.JamCallbacks()),
             _ => (120, program => program.ReadTooMuch()),
@@ -75,11 +84,12 @@ internal sealed class BurdenedProgram
         Assert.False(_held.Lost.IsCancellationRequested);
     }
 
-    public void PileUpReplies()
+    public void PileUpReplies(bool withWatches)
     {
         _client.SetAsync("/data", new byte[100_000]).AsTask().Wait();
         BlockPool();
-        var reads = Enumerable.Range(0, 400).Select(_ => _client.GetAsync("/data").AsTask()).ToArray();
+        var reads = Enumerable.Range(0, 400).Select(Task (_) =>
+            withWatches ? _client.GetAndWatchAsync("/data").AsTask() : _client.GetAsync("/data").AsTask()).ToArray();
 
         // Only the answer to a ping, which follows all replies, can extend the lease that far.
         var (clock, session) = (Stopwatch.StartNew(), _held.Session);
@@ -105,6 +115,46 @@ internal sealed class BurdenedProgram
         var linked = Array.ConvertAll(tokens, token => CancellationTokenSource.CreateLinkedTokenSource(token));
         BlockPool();
         SpinWait.SpinUntil(() => Array.TrueForAll(linked, source => source.IsCancellationRequested));
+    }
+
+    // On an overloaded machine, each start of a thread takes most of a second. Here, no start ends at all.
+    public void LoseManyLeases()
+    {
+        var clients = Enumerable.Range(0, 50).Select(_ => new ZooKeeperClient(_client.Options)).ToArray();
+        var sessions = Array.ConvertAll(clients, client => client.GetSessionAsync().AsTask().Result);
+        var linked = Array.ConvertAll(sessions, each => CancellationTokenSource.CreateLinkedTokenSource(each.Hold().Lost));
+        using var listener = Listen(() => Released.WaitOne());
+        OwnThread.Post(() => Released.WaitOne());
+        BlockPool();
+
+        SpinWait.SpinUntil(() => Array.TrueForAll(linked, source => source.IsCancellationRequested));
+        SpinWait.SpinUntil(() => Array.TrueForAll(clients, client => client.State.State != ConnectionState.Connected));
+        Say("lost");
+
+        // Each client has kept its thread.
+        SpinWait.SpinUntil(() => Array.TrueForAll(clients, client => client.State.State == ConnectionState.Connected));
+    }
+
+    public void Close()
+    {
+        BlockPool();
+        _client.Dispose();
+        Assert.Equal(ConnectionState.Closed, _client.State.State);
+    }
+
+    public void FailInListeners()
+    {
+        var failures = 0;
+        using var listener = Listen(() => throw new InvalidOperationException($"{Interlocked.Increment(ref failures)}"));
+        using (var client = new ZooKeeperClient(_client.Options))
+        {
+            client.GetSessionAsync().AsTask().Result.Hold().Lost.Register(() => throw new InvalidOperationException());
+            client.ExistsAsync("/").AsTask().Wait();
+        }
+
+        // Two changes of the state, the request, and the callback.
+        SpinWait.SpinUntil(() => Volatile.Read(ref failures) >= 4);
+        _client.ExistsAsync("/").AsTask().Wait();
     }
 
     public void JamCallbacks()
@@ -136,6 +186,22 @@ internal sealed class BurdenedProgram
             () => _client.GetChildrenAsync("/data").AsTask().GetAwaiter().GetResult());
         Assert.Contains("lacks the memory", failure.Message, StringComparison.Ordinal);
         _held.Fenced.SetAsync("/data", "still held"u8.ToArray()).AsTask().Wait();
+    }
+
+    private static MeterListener Listen(Action onMeasurement)
+    {
+        var listener = new MeterListener
+        {
+            InstrumentPublished = (instrument, own) =>
+            {
+                if (instrument.Meter.Name == Telemetry.Name)
+                    own.EnableMeasurementEvents(instrument);
+            },
+        };
+        listener.SetMeasurementEventCallback<long>((_, _, _, _) => onMeasurement());
+        listener.SetMeasurementEventCallback<double>((_, _, _, _) => onMeasurement());
+        listener.Start();
+        return listener;
     }
 
     private static int MinThreads()

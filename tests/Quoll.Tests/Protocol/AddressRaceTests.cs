@@ -137,11 +137,10 @@ public sealed class AddressRaceTests
         Assert.Equal(new IPEndPoint(name.Addresses[0], name.Port), connection.Socket.RemoteEndPoint);
     }
 
-    // The dialer's sockets take part in the race, and two files only bind ports. A session's thread must not wait for
-    // the pool, so SocketStream runs the same race by polling.
+    // The dialer's sockets take part in the race, and two files only bind ports.
     [Fact]
     public void No_other_code_opens_a_TCP_connection() => Assert.Equal(
-        ["AddressRace.cs", "Dialer.cs", "LoopbackPort.cs", "Port.cs", "SocketStream.cs"],
+        ["AddressRace.cs", "Dialer.cs", "LoopbackPort.cs", "Port.cs"],
         Repository.CodeBelow("src")
             .Where(file => file.Text.Contains("SocketType.Stream", StringComparison.Ordinal)
                 || file.Text.Contains("TcpClient", StringComparison.Ordinal))

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
 
 namespace Quoll.Tests.Protocol;
@@ -38,6 +39,10 @@ internal sealed class LoopbackName : IDisposable
     public int Port { get; }
 
     public bool HasCaller(int index) => _listeners[index].Poll(0, SelectMode.SelectRead);
+
+    /// <summary>True while a SYN to this address has no answer.</summary>
+    public bool IsCalled(int index) => IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpConnections()
+        .Any(each => each.State == TcpState.SynSent && each.RemoteEndPoint.Equals(new IPEndPoint(Addresses[index], Port)));
 
     public Task<Socket> AcceptAsync(int index) => _listeners[index].AcceptAsync();
 

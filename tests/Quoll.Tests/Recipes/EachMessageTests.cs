@@ -8,7 +8,7 @@ namespace Quoll.Tests.Recipes;
 
 /// <summary>
 /// Runs each recipe, and the client alone, with the connection broken at each message, and with the call cancelled after each.
-/// Both sweeps also run with watch events that have no zxid.
+/// Both sweeps run on each <see cref="Line"/>.
 /// </summary>
 [Trait(Tier.Trait, Tier.Features)]
 public sealed class EachMessageTests
@@ -99,31 +99,47 @@ public sealed class EachMessageTests
         },
     };
 
+    public enum Line
+    {
+        /// <summary>A stream in memory, by the option <c>Connect</c>.</summary>
+        Stream,
+
+        /// <summary>The same, with watch events that have no zxid.</summary>
+        StreamWithoutZxids,
+
+        /// <summary>The default connection, with its own threads.</summary>
+        Socket,
+    }
+
     public static TheoryData<string> Names => [.. All.Keys];
 
-    public static MatrixTheoryData<string, bool> Sweeps => new(All.Keys, [true, false]);
+    public static IEnumerable<TheoryDataRow<string, Line>> Sweeps =>
+        from recipe in All.Keys
+        from line in Enum.GetValues<Line>()
+        let row = new TheoryDataRow<string, Line>(recipe, line)
+        select line != Line.Socket || recipe is "lock" or "requests" or "queue" ? row : row.InExtendedTier();
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
     [MemberData(nameof(Sweeps))]
     public async Task A_recipe_completes_wherever_its_connection_breaks_and_leaves_nothing_behind(
-        string recipe, bool eventsHaveZxids)
+        string recipe, Line line)
     {
-        var messages = await RunAsync(recipe, eventsHaveZxids, _ => { });
+        var messages = await RunAsync(recipe, line, _ => { });
         for (var number = 1; number <= messages; number++)
-            await RunAsync(recipe, eventsHaveZxids, zk => zk.Faults.BreakAtMessage(number));
+            await RunAsync(recipe, line, zk => zk.Faults.BreakAtMessage(number));
     }
 
     [Theory]
     [MemberData(nameof(Sweeps))]
-    public async Task A_recipe_that_is_cancelled_at_any_time_does_not_block_others(string recipe, bool eventsHaveZxids)
+    public async Task A_recipe_that_is_cancelled_at_any_time_does_not_block_others(string recipe, Line line)
     {
-        var messages = await RunAsync(recipe, eventsHaveZxids, _ => { });
+        var messages = await RunAsync(recipe, line, _ => { });
         for (var number = 1; number <= messages; number++)
         {
-            await using var zk = await Ensembles.StartAsync();
-            await using var client = Connect(zk, eventsHaveZxids);
+            await using var zk = await StartAsync(line);
+            await using var client = Connect(zk, line);
             await client.GetSessionAsync(Token);
             using var stop = new CancellationTokenSource();
             var using_ = All[recipe](client, stop.Token);
@@ -139,7 +155,7 @@ public sealed class EachMessageTests
             }
 
             // The first client keeps running, so its session does not end: the recipe itself must have removed its znodes.
-            await using var other = Connect(zk, eventsHaveZxids);
+            await using var other = Connect(zk, line);
             await All[recipe](other, Token).WaitAsync(Timeout, Token);
         }
     }
@@ -148,8 +164,8 @@ public sealed class EachMessageTests
     [MemberData(nameof(Names))]
     public async Task A_missing_root_of_the_connection_string_is_created(string recipe)
     {
-        await using var zk = await Ensembles.StartAsync();
-        await using var client = Connect(zk, eventsHaveZxids: true, "/not/there");
+        await using var zk = await StartAsync(Line.Stream);
+        await using var client = Connect(zk, Line.Stream, "/not/there");
         await All[recipe](client, Token).WaitAsync(Timeout, Token);
     }
 
@@ -166,11 +182,11 @@ public sealed class EachMessageTests
         }
     }
 
-    private static async Task<long> RunAsync(string recipe, bool eventsHaveZxids, Action<TestEnsemble> disturb)
+    private static async Task<long> RunAsync(string recipe, Line line, Action<TestEnsemble> disturb)
     {
-        await using var zk = await Ensembles.StartAsync();
+        await using var zk = await StartAsync(line);
         long messages;
-        await using (var client = Connect(zk, eventsHaveZxids, clock: new PatientClock()))
+        await using (var client = Connect(zk, line, clock: new PatientClock()))
         {
             await client.GetSessionAsync(Token);
             var before = zk.Faults.Messages;
@@ -179,7 +195,7 @@ public sealed class EachMessageTests
             messages = zk.Faults.Messages - before;
         }
 
-        await using var other = Connect(zk, eventsHaveZxids);
+        await using var other = Connect(zk, line);
         Assert.Empty(await EphemeralsAsync(other, "/"));
         await All[recipe](other, Token).WaitAsync(Timeout, Token);
         return messages;
@@ -199,17 +215,22 @@ public sealed class EachMessageTests
         return found;
     }
 
+    private static async Task<TestEnsemble> StartAsync(Line line) =>
+        await Ensembles.StartAsync(new() { ListenOnLoopback = line == Line.Socket });
+
     // As in a program, callers continue on the thread pool.
-    private static ZooKeeperClient Connect(
-        TestEnsemble zk, bool eventsHaveZxids, string root = "", TimeProvider? clock = null)
+    private static ZooKeeperClient Connect(TestEnsemble zk, Line line, string root = "", TimeProvider? clock = null)
     {
-        var options = ScriptedLine.OptionsFor(zk, eventsHaveZxids) with
+        var options = line == Line.Socket
+            ? new ZooKeeperClientOptions { ConnectionString = zk.LoopbackConnectionString }
+            : ScriptedLine.OptionsFor(zk, eventsHaveZxids: line == Line.Stream);
+        options = options with
         {
-            ConnectionString = zk.ConnectionString + root,
+            ConnectionString = options.ConnectionString + root,
             TimeProvider = clock ?? TimeProvider.System,
         };
 
         // One sweep with the pause before a reconnection is enough, and the pauses take most of its time.
-        return new(eventsHaveZxids ? options : options with { ReconnectDelay = TimeSpan.FromMilliseconds(1) });
+        return new(line == Line.Stream ? options : options with { ReconnectDelay = TimeSpan.FromMilliseconds(1) });
     }
 }

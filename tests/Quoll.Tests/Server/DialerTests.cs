@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Quoll.Protocol;
 using Quoll.Server.Ports;
 using Quoll.Tests.Protocol;
 using Quoll.Tests.Server.Clients;
@@ -30,7 +31,7 @@ public sealed class DialerTests
     {
         using var host = new LoopHost();
         using var name = new LoopbackName("silent open open");
-        var dialer = host.NewDialer(polls, new NameMemory(_ => Task.FromResult(name.Addresses)));
+        var dialer = host.NewDialer(polls, new NameMemory(_ => name.Addresses, TimeProvider.System));
 
         var (connection, why) = await dialer.ConnectAsync(
             [("zk2", name.Port)], DialHints.None with { Taken = [name.Addresses[1]] });

@@ -1,0 +1,31 @@
+using System.Net;
+using Quoll.Protocol;
+
+namespace Quoll.Client.Session;
+
+/// <summary>Finds the addresses for an attempt to connect.</summary>
+/// <param name="names">The memory of names.</param>
+/// <param name="maxAge">The age up to which an earlier answer will do.</param>
+/// <param name="limit">The attempt's time. An old address may waste all of it, so the lookup gets half.</param>
+/// <param name="all">The servers that the client may try next.</param>
+internal sealed class NameSearch(NameMemory names, TimeSpan maxAge, TimeSpan limit, IReadOnlyList<ServerAddress> all)
+{
+    /// <summary>Blocks, and so needs no thread pool.</summary>
+    public IPAddress[] Find(string host, CancellationToken ended)
+    {
+        var lookup = names.Begin(host);
+        if (!lookup.Done.Wait(lookup.Left(Lifetime.Earlier(NameMemory.Moment, limit / 2)), ended))
+        {
+            // Otherwise each name would cost an attempt of its own.
+            foreach (var server in all.Where(server => server.Host != host))
+                names.Begin(server.Host);
+            if (!lookup.Done.Wait(lookup.Left(limit / 2), ended) && !lookup.HasAnswer(maxAge))
+                lookup.Done.Wait(ended);
+        }
+
+        // A name may resolve to several servers. Not all clients of a program should choose the same one.
+        var addresses = lookup.Require(maxAge);
+        Random.Shared.Shuffle(addresses);
+        return addresses;
+    }
+}
