@@ -14,6 +14,9 @@ internal sealed record EarlierZnode(byte[]? Data, bool IsDataNull, AclRow[]? Acl
 {
     /// <summary>The highest sequence counter that its path has had, also after that time.</summary>
     public long Counter { get; init; }
+
+    /// <summary>Only the fields that show a <see cref="SignedPath"/> are current.</summary>
+    public StatPersisted Stat { get; init; }
 }
 
 /// <summary>Reads a few znodes as they were before a transaction, from a snapshot and the log after it.</summary>
@@ -64,7 +67,16 @@ internal sealed class EarlierZnodes(IEnumerable<string> paths, Zxid before, Canc
     private static EarlierZnode Apply(LoggedChange change, EarlierZnode? before)
     {
         var (data, isNull) = change.Data is null ? (before?.Data, before?.IsDataNull == true) : (change.Data, change.IsDataNull);
-        return new EarlierZnode(data, isNull, change.Acl ?? before?.Acl, before?.Owner ?? change.Owner);
+        var (stat, zxid) = (before?.Stat ?? default, change.Header.Zxid);
+        return new EarlierZnode(data, isNull, change.Acl ?? before?.Acl, before?.Owner ?? change.Owner)
+        {
+            Stat = change.Kind switch
+            {
+                "create" => stat with { Czxid = zxid, Mzxid = zxid, EphemeralOwner = change.Owner },
+                "set" => stat with { Mzxid = zxid, Version = change.Version },
+                _ => stat with { Aversion = change.Version },
+            },
+        };
     }
 
     public void ReadSnapshot(BackupSource source, string file)
@@ -86,7 +98,8 @@ internal sealed class EarlierZnodes(IEnumerable<string> paths, Zxid before, Canc
         {
             _counters.Take(name, (uint)stat.Cversion);
             var then = stat.Mzxid < before.Value ? data.Span.ToArray() : null;
-            Keep(name, new EarlierZnode(then, data.IsNull, _acls.GetValueOrDefault(aclKey), stat.EphemeralOwner));
+            var acl = _acls.GetValueOrDefault(aclKey);
+            Keep(name, new EarlierZnode(then, data.IsNull, acl, stat.EphemeralOwner) { Stat = stat });
         }
     }
 

@@ -78,11 +78,11 @@ internal sealed class SubtreeReader(ZnodeReader znodes)
     {
         await using var lines = new StreamWriter(target, leaveOpen: true) { NewLine = "\n" };
         var archive = new ArchiveWriter();
-        await foreach (var znode in WalkAsync(root, hasData: true, identities, stop))
+        var lasting = WalkAsync(root, hasData: true, identities, stop).Where(znode => znode.Owner is null)
+            .WithoutLockPaths(znode => (znode.Path, Protocol.SignedPath.Matches(znode.Stat, znode.Data?.Length ?? 0)));
+        await foreach (var znode in lasting)
         {
             var below = znode.Path == root ? "" : znode.Path[(root == "/" ? 0 : root.Length)..];
-            if (znode.Owner is not null)
-                continue;
             foreach (var piece in archive.PiecesOf(below, znode.Data, znode.Acl, (uint)znode.Stat.Cversion, znode.Kind))
                 await lines.WriteAsync(piece.AsMemory(), stop);
             await lines.WriteLineAsync(ReadOnlyMemory<char>.Empty, stop);

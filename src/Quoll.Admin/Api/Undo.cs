@@ -118,6 +118,7 @@ internal sealed class Undo(UndoRequest asked, Zxid planned)
         {
             Kind = kind ?? default,
             IsEphemeral = kind is null,
+            IsLockPath = Protocol.SignedPath.Matches(then.Stat, then.Data?.Length ?? 0),
             Counter = then.Counter,
         };
 }

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Quoll.Client;
 using Quoll.Client.Requests;
+using Quoll.Protocol;
 using Quoll.Protocol.Records;
 using Quoll.Tools.Subtrees;
 
@@ -51,6 +52,7 @@ internal sealed record Visited(string Path, int Depth, Stat Stat, string[] Child
         {
             Kind = Kind,
             IsEphemeral = IsEphemeral,
+            IsLockPath = SignedPath.Matches(Stat),
             Counter = ZnodeCopy.CounterOf(Stat),
         };
         return copy.Sequence == ZnodeCopy.SequenceOf(Path) ? copy : copy.WithGuessedSequence();

@@ -101,17 +101,11 @@ internal static class ArchiveCommands
     {
         var (count, left, hidden) = (0, 0, 0);
         var archive = new ArchiveWriter();
-        await foreach (var visited in znodes)
+        var lockPaths = 0;
+        var lasting = znodes.Where(IsWanted)
+            .WithoutLockPaths(visited => (visited.Path, SignedPath.Matches(visited.Stat)), () => lockPaths++);
+        await foreach (var visited in lasting)
         {
-            invocation.Stop.ThrowIfCancellationRequested();
-            if (Subtree.IsOfServer(visited.Path))
-                continue;
-            if (visited.IsEphemeral && !withEphemerals)
-            {
-                left++;
-                continue;
-            }
-
             hidden += visited.Acl.Any(entry => entry.IsMasked) ? 1 : 0;
             var line = string.Concat(archive.PiecesOf(
                 Subtree.Below(root, visited.Path), visited.IsDataNull ? null : visited.Data, visited.Acl,
@@ -130,7 +124,19 @@ internal static class ArchiveCommands
                 + "export. For a complete export, log in as a user with the admin permission on those znodes.");
         }
 
+        if (lockPaths > 0)
+            invocation.Console.Note(LockPaths.Describe(lockPaths));
         return (count, left);
+
+        bool IsWanted(Visited visited)
+        {
+            invocation.Stop.ThrowIfCancellationRequested();
+            if (Subtree.IsOfServer(visited.Path))
+                return false;
+            var isLeft = visited.IsEphemeral && !withEphemerals;
+            left += isLeft ? 1 : 0;
+            return !isLeft;
+        }
     }
 
     private static Command Diff(ShellContext shell)

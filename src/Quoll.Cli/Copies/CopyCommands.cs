@@ -59,14 +59,14 @@ internal static class CopyCommands
 
             var pairs = found.Select(visited => PairOf(visited, source, target)).ToAsyncEnumerable();
             var originals = found.ConvertAll(visited => (visited.Path, visited.Stat.Version));
-            await Copying.RunAsync(invocation, pairs, new RestoreRules(RestoreKind.Move)
+            var count = await Copying.RunAsync(invocation, pairs, new RestoreRules(RestoreKind.Move)
             {
                 Originals = originals,
                 IgnoresSourceCounters = invocation.Get(counters) == Copying.Children,
                 Remedy = $"Check whether {source} still exists. If it does, run the same command again. "
                     + "If it is gone, all znodes were moved, but new sequential znodes may reuse old numbers.",
             });
-            invocation.Show(() => $"{found.Count} znodes were moved", () => found.Count);
+            invocation.Show(() => $"{count} znodes were moved", () => count);
         }, from, to, counters);
     }
 

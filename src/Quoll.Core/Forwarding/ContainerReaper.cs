@@ -1,10 +1,11 @@
 using Quoll.Core.Tree;
+using Quoll.Protocol;
 
 namespace Quoll.Core.Forwarding;
 
 /// <summary>
-/// Periodically finds empty containers and expired TTL nodes, and deletes them at a limited rate (<c>ContainerManager</c>). Each deletion
-/// is checked again when it is proposed.
+/// Periodically finds empty containers, idle <see cref="SignedPath"/>s and expired TTL nodes, and deletes them at a
+/// limited rate (<c>ContainerManager</c>). Each deletion is checked again when it is proposed.
 /// </summary>
 internal sealed class ContainerReaper(Database database, LeaderRoute route)
 {
@@ -73,6 +74,8 @@ internal sealed class ContainerReaper(Database database, LeaderRoute route)
         if (branch.ChildCount > 0)
             return false;
         var age = wallClock - tree[node].Mtime;
+        if (branch.EphemeralOwner == 0)
+            return tree.IsSigned(node) && (branch.Cversion != 0 || age > SignedPath.MaxNeverUsed);
         return _search == Search.Containers
             ? branch.Cversion > 0 || (neverUsed > 0 && age > neverUsed)
             : tree.OwnerTypes.TtlOf(branch.EphemeralOwner) is > 0 and var ttl && age > ttl;

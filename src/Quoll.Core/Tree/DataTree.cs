@@ -194,6 +194,8 @@ internal sealed class DataTree : IHashChains
             z.Czxid, z.Mzxid, z.Ctime, z.Mtime, z.Version, b.Cversion, b.Aversion, b.EphemeralOwner, b.Pzxid);
     }
 
+    public bool IsSigned(int node) => SignedPath.Matches(PersistedStatOf(node), _nodes[node].DataLength);
+
     /// <summary>The stat for clients: cversion counts creations and deletions, and only sessions appear as owners.</summary>
     public Stat StatOf(int node)
     {
@@ -249,6 +251,8 @@ internal sealed class DataTree : IHashChains
         PathBytes += path.Length;
         ZnodeBytes += TreeSize.Of(path, data.Length, stat.EphemeralOwner);
         SetStat(node, stat);
+        if (stat.Version == SignedPath.Version)
+            CheckSignature(node);
         if (_digests)
             z.ContentCrc = TreeDigest.Content(path, data);
         Digest += DigestOf(node, path);
@@ -314,9 +318,12 @@ internal sealed class DataTree : IHashChains
         ReplaceData(node, data, dataIsNull);
         ref var z = ref _nodes[node];
         Counters.OnChange(node, ZnodeCounter.DataVersion, z.Version, version);
+        var touchesSignature = z.Version == SignedPath.Version || version == SignedPath.Version;
         z.Version = version;
         z.Mzxid = zxid;
         z.Mtime = time;
+        if (touchesSignature)
+            CheckSignature(node);
         if (_digests)
             z.ContentCrc = TreeDigest.Content(path, data);
         Digest += DigestOf(node, path);
@@ -337,6 +344,7 @@ internal sealed class DataTree : IHashChains
         ref var branch = ref EnsureBranch(node);
         Counters.OnChange(node, ZnodeCounter.AclVersion, branch.Aversion, aversion);
         branch.Aversion = aversion;
+        CheckSignature(node);
         Digest += DigestOf(node, path);
     }
 
@@ -416,6 +424,14 @@ internal sealed class DataTree : IHashChains
             branch.DataBelow += bytes;
             above = row.Parent;
         }
+    }
+
+    // The chain only helps the reaper to find signed paths. Their stats alone decide whether they are deleted.
+    private void CheckSignature(int node)
+    {
+        var isSigned = IsSigned(node);
+        if (isSigned || _nodes[node].Branch != 0)
+            Owned.OnSignature(node, ref EnsureBranch(node), isSigned);
     }
 
     private ref Branch EnsureBranch(int node)

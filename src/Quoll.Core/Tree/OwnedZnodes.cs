@@ -2,7 +2,7 @@ namespace Quoll.Core.Tree;
 
 /// <summary>
 /// The znodes of each owner, chained through their branches: the ephemerals of a session, all containers, all TTL nodes.
-/// Costs nothing for a znode without an owner.
+/// A <see cref="Protocol.SignedPath"/> is chained with the containers. Costs nothing for other znodes without an owner.
 /// </summary>
 internal sealed class OwnedZnodes(DataTree tree, EphemeralOwner types) : ISessionPaths
 {
@@ -37,9 +37,24 @@ internal sealed class OwnedZnodes(DataTree tree, EphemeralOwner types) : ISessio
         return types.KindOf(owner) == OwnerKind.Session ? (owner, tree.PathOf(row).ToArray()) : null;
     }
 
-    public void Add(int node, ref Branch branch)
+    public void Add(int node, ref Branch branch) => Add(node, ref branch, GroupOf(branch.EphemeralOwner));
+
+    /// <summary>Chains or unchains a persistent znode that may have got or lost the signature.</summary>
+    public void OnSignature(int node, ref Branch branch, bool isSigned)
     {
-        var key = GroupOf(branch.EphemeralOwner);
+        if (isSigned == IsChainedAsSigned(node, branch))
+            return;
+        if (isSigned)
+            Add(node, ref branch, EphemeralOwner.Container);
+        else
+            Remove(node, ref branch);
+    }
+
+    private bool IsChainedAsSigned(int node, in Branch branch) =>
+        branch.EphemeralOwner == 0 && (branch.PreviousOwned != 0 || FirstContainer == node);
+
+    private void Add(int node, ref Branch branch, long key)
+    {
         if (key == 0)
             return;
         var (first, count) = _groups.GetValueOrDefault(key);
@@ -53,7 +68,7 @@ internal sealed class OwnedZnodes(DataTree tree, EphemeralOwner types) : ISessio
 
     public void Remove(int node, ref Branch branch)
     {
-        var key = GroupOf(branch.EphemeralOwner);
+        var key = IsChainedAsSigned(node, branch) ? EphemeralOwner.Container : GroupOf(branch.EphemeralOwner);
         if (key == 0)
             return;
         if (Cursor == node)
@@ -65,6 +80,7 @@ internal sealed class OwnedZnodes(DataTree tree, EphemeralOwner types) : ISessio
             first = branch.NextOwned;
         if (branch.NextOwned != 0)
             tree.BranchOf(branch.NextOwned).PreviousOwned = branch.PreviousOwned;
+        branch.PreviousOwned = 0;
         if (count == 1)
             _groups.Remove(key);
         else

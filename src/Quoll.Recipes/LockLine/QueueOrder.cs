@@ -1,3 +1,5 @@
+using Quoll.Protocol.Records;
+
 namespace Quoll.Recipes.LockLine;
 
 /// <summary>A contender's position in a queue.</summary>
@@ -34,8 +36,8 @@ internal sealed class QueueOrder(string[] names)
 
     public string[] Names => names;
 
-    /// <inheritdoc cref="SignedContainer.VersionOf"/>
-    public int? Signature { get; init; }
+    /// <summary>The stat of the queue's znode.</summary>
+    public Stat Stat { get; init; }
 
     public QueuePosition PositionOf(string ours, QueueKind recipe, int leases = 1)
     {

@@ -33,7 +33,7 @@ internal static class SpentNumbers
             if (acl.Any(entry => entry.IsMasked))
                 throw Refused(parent);
             var znode = await client.GetAsync(parent).ConfigureAwait(false);
-            var keep = $"{parent}/{SignedContainer.Child}";
+            var keep = $"{parent}/{KeptContainer.Child}";
             var isKept = await client.ExistsAsync(keep).ConfigureAwait(false) is { DataLength: 0 };
             var mode = znode.Stat.EphemeralOwner == Container && !isKept ? CreateMode.Container : CreateMode.Persistent;
             await client.CommitAsync((isKept ? new Transaction().Delete(keep) : new Transaction())

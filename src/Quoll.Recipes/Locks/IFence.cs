@@ -10,6 +10,9 @@ internal interface IFence
     /// <summary>The line in which commits take turns, so that none overtakes a retry; null without retries.</summary>
     string? Line { get; }
 
+    /// <summary>Work that <see cref="Validate"/> has begun. Until it is done, a change may not last.</summary>
+    Task? Preparation => null;
+
     /// <summary>The version that the znode must have; -1 for any.</summary>
     /// <exception cref="LockLostException">No version proves the ownership any more.</exception>
     int VersionToCheck();

@@ -34,12 +34,15 @@ internal static class Background
         }
         catch (OperationCanceledException)
         {
-            _ = task.ContinueWith(
-                static ended => ended.Exception, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
-                TaskScheduler.Default);
+            task.Abandon();
             throw;
         }
     }
+
+    /// <summary>Keeps the failure of a task that nobody may await from reaching the host.</summary>
+    public static void Abandon(this Task task) => _ = task.ContinueWith(
+        static ended => ended.Exception, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
+        TaskScheduler.Default);
 
     /// <summary>Returns something that works in the background once it is ready; disposes of it if that fails or is cancelled.</summary>
     public static async ValueTask<T> WhenReadyAsync<T>(T item, ValueTask ready)

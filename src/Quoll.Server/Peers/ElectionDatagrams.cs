@@ -5,7 +5,6 @@ using Quoll.Core;
 using Quoll.Protocol;
 using Quoll.Server.Config;
 using Quoll.Server.Loop;
-using Quoll.Server.Ports;
 using Member = Quoll.Core.Quorum.Member;
 
 namespace Quoll.Server.Peers;

@@ -117,6 +117,100 @@ public sealed class LockPathDataTests
         Assert.Null(await client.ExistsAsync("/lock"));
     }
 
+    [Theory]
+    [EachServer]
+    public async Task Only_Quoll_deletes_a_signed_path_and_keeps_every_write_to_a_locks_path(ServerKind kind)
+    {
+        await using var server = await StartAsync(kind);
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        var signing = new Transaction().Create("/signed").Set("/signed", "").Set("/signed", "").Set("/signed", "");
+        await client.CommitAsync(signing.Create("/signed/child").Delete("/signed/child"));
+
+        // A further child, which ends with its session, keeps each path until all writes are made.
+        string[] paths = ["/between", "/emptied", "/acl", "/note-and-acl"];
+        await using (var other = await ZooKeeperClient.ConnectAsync(server.Address))
+        {
+            foreach (var path in paths)
+            {
+                await using var first = await LockAsync(client, path);
+                await other.CreateAsync($"{path}/other", default, CreateMode.Ephemeral);
+            }
+
+            await client.SetAsync("/between", "data");
+            await using (var held = await LockAsync(client, "/between"))
+                await held.Fenced.SetAsync("/between", "kept"u8.ToArray());
+            await client.SetAsync("/emptied", "");
+            await client.SetAclAsync("/acl", AclEntry.Open);
+            await using (await LockAsync(client, "/note-and-acl"))
+            {
+                await client.SetAclAsync("/note-and-acl", AclEntry.Open);
+                await WriteAndClearAsync(client, "/note-and-acl");
+                await other.DeleteAsync("/note-and-acl/other");
+            }
+        }
+
+        await UntilContainersAreDeletedAsync(client);
+        var left = (await client.GetChildrenAsync("/")).Names.Except(["zookeeper"]).Select(name => $"/{name}");
+        Assert.Equal(kind == ServerKind.Quoll ? paths.Order() : ["/signed"], left.Order());
+    }
+
+    [Theory]
+    [EachServer]
+    public async Task An_older_clients_container_keeps_its_data(ServerKind kind)
+    {
+        await using var server = await StartAsync(kind);
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        foreach (var path in (string[])["/plain", "/fenced"])
+            await client.CommitAsync(new Transaction().Create(path, default, CreateMode.Container).Set(path, ""));
+
+        await using (await LockAsync(client, "/plain"))
+            await client.SetAsync("/plain", "kept");
+        await using (var killed = await ZooKeeperClient.ConnectAsync(server.Address))
+            await (await LockAsync(killed, "/fenced")).Fenced.SetAsync("/fenced", "kept"u8.ToArray());
+
+        await UntilContainersAreDeletedAsync(client);
+        Assert.Equal(("kept", "kept"), ((await client.GetAsync("/plain")).Text, (await client.GetAsync("/fenced")).Text));
+    }
+
+    [Fact]
+    public async Task Under_Quolls_leader_a_programs_own_path_gets_no_child_and_is_not_deleted()
+    {
+        await using var server = await StartAsync(ServerKind.Quoll);
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        await client.CommitAsync(new Transaction().Create("/together").Set("/together", ""));
+        string[] paths = ["/fenced", "/plain"];
+        foreach (var path in paths.SelectMany(path => Enumerable.Repeat(path, 4)))
+            await client.PutAsync(path, "");
+
+        await using (await LockAsync(client, "/together"))
+        await using (await LockAsync(client, "/plain"))
+        await using (var held = await LockAsync(client, "/fenced"))
+        {
+            await WriteAndClearAsync(client, "/together");
+            await client.SetAsync("/plain", "data");
+            await held.Fenced.SetAsync("/fenced", "data"u8.ToArray());
+        }
+
+        foreach (var path in paths.Append("/together"))
+            Assert.Empty((await client.GetChildrenAsync(path)).Names);
+    }
+
+    [Theory]
+    [EachServer]
+    public async Task With_kazoos_names_the_path_stays(ServerKind kind)
+    {
+        await using var server = await StartAsync(kind);
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        var mutex = new DistributedLock(client, "/locks/shared", new LockOptions { NameStyle = NameStyle.Kazoo });
+
+        await using (await mutex.AcquireAsync())
+            await WriteAndClearAsync(client, "/locks/shared");
+        await (await mutex.AcquireAsync()).DisposeAsync();
+
+        await UntilContainersAreDeletedAsync(client);
+        Assert.NotNull(await client.ExistsAsync("/locks/shared"));
+    }
+
     private static ValueTask<LockHandle> LockAsync(ZooKeeperClient client, string path) =>
         new DistributedLock(client, path).AcquireAsync();
 

@@ -10,6 +10,7 @@ namespace Quoll.Simulator.Programs;
 internal sealed class FinalTree
 {
     private readonly Dictionary<string, (string Value, long Owner)> _znodes = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, AclRow[]> _acls = [];
     private readonly Simulation _simulation;
 
     public FinalTree(Simulation simulation)
@@ -18,8 +19,11 @@ internal sealed class FinalTree
         var tree = simulation.Servers[0].RecoverSynced().Database.Tree;
         for (var node = 1; node < tree.End; node++)
         {
-            if (tree.InUse(node))
-                Add(Encoding.UTF8.GetString(tree.PathOf(node)), tree.DataOf(node), tree.PersistedStatOf(node).EphemeralOwner);
+            if (!tree.InUse(node))
+                continue;
+            var path = Encoding.UTF8.GetString(tree.PathOf(node));
+            Add(path, tree.DataOf(node), tree.PersistedStatOf(node).EphemeralOwner);
+            _acls[path] = tree.Acls[tree[node].Acl].Entries;
         }
     }
 
@@ -31,6 +35,8 @@ internal sealed class FinalTree
     public long? Owner(string path) => _znodes.TryGetValue(path, out var znode) ? znode.Owner : null;
 
     public string? Value(string path) => _znodes.TryGetValue(path, out var znode) ? znode.Value : null;
+
+    public AclEntry[]? Acl(string path) => _acls.TryGetValue(path, out var acl) ? AclEntry.FromRows(acl) : null;
 
     /// <summary>The paths of a znode and of all below it.</summary>
     public IReadOnlyList<string> Below(string root) =>

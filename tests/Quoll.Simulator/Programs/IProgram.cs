@@ -6,6 +6,12 @@ internal interface IProgram
     /// <summary>True if its processes meet each <see cref="WriteFault"/>. A crashed process starts again.</summary>
     bool MeetsWriteFaults => false;
 
+    /// <summary>
+    /// The milliseconds between the stop and <see cref="Verify"/>. That is longer than any session lives without its
+    /// process, so that only the current sessions are left.
+    /// </summary>
+    int LastWait => 15_000;
+
     /// <summary>Runs the program in one process until it is stopped. An exception is a violation, unless it is this cancellation.</summary>
     Task RunAsync(SimProcess process, CancellationToken stop);
 

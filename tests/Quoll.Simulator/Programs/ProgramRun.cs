@@ -64,6 +64,7 @@ public sealed class ProgramRun
             ["requests"] = simulation => new RequestProgram(simulation),
             ["acls"] = simulation => new AclProgram(simulation),
             ["lock"] = simulation => new LockProgram(simulation),
+            ["lock-path"] = simulation => new LockPathProgram(simulation),
             ["election"] = simulation => new ElectionProgram(simulation),
             ["barrier"] = simulation => new BarrierProgram(simulation),
             ["counter"] = simulation => new CounterProgram(simulation),
@@ -278,8 +279,7 @@ public sealed class ProgramRun
         if (!_simulation.RunUntil(() => Array.TrueForAll(_running, task => task.IsCompleted), Timeout))
             _simulation.Report($"{_running.Count(task => !task.IsCompleted)} processes do not stop");
 
-        // Longer than any session lives without its process, so that only the current sessions are left.
-        _simulation.Run(15_000);
+        _simulation.Run(_program.LastWait);
         foreach (var process in _processes.Where(process => process.Client.State.State != ConnectionState.Connected))
             _simulation.Report($"process {process.Number} is not connected, though there are no faults: {process.Client.State}");
         if (_simulation.Violations.Count == 0)

@@ -100,6 +100,7 @@ public sealed class PartitionFenceTests : PartitionScene
     public async Task A_lock_is_a_fence_too_and_its_container_keeps_data()
     {
         await Admin.CreateAsync(Cursor);
+        await Admin.CommitAsync(new Transaction().Create("/lock", default, CreateMode.Container).Set("/lock", ""));
         var held = await new DistributedLock(Client, "/lock").AcquireAsync();
         var onLock = new EnqueueOptions { Fence = held.Fenced, With = new Transaction().Set("/lock", "x"u8.ToArray()) };
 

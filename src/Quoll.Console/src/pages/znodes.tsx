@@ -21,6 +21,12 @@ import { Editor } from '../write/editor';
 import { ExportButton, ImportZnodes } from '../write/files';
 import { useUser, whenWriting } from '../writing';
 
+/** The API calls a signed path a container, too. */
+const describeContainer = ({ version, czxid, mzxid }: Znode) =>
+  version === 3 && czxid === mzxid
+    ? 'path of a lock or election (deleted after its last use, unless its data or ACL is set)'
+    : 'container (deleted when its last child is deleted)';
+
 /** What is in there, whose is it, who may change it? */
 export function ZnodesPage({ path, search }: { path: string; search: (text: string) => void }) {
   const [renewed, renew] = useState(0);
@@ -248,7 +254,7 @@ function About({ znode, changeAcl }: { znode: Znode; changeAcl: (() => void) | n
           [
             'Kind',
             znode.kind === 'container'
-              ? 'container (deleted when its last child is deleted)'
+              ? describeContainer(znode)
               : znode.kind === 'ttl' && `TTL (deleted if childless and not modified for ${time(znode.ttlMs ?? 0)})`,
           ],
         ]}
