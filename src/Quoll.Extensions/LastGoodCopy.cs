@@ -17,7 +17,9 @@ internal static class LastGoodCopy
     /// <summary>The key of the settings' path, including the chroot. A file without this key fits any path.</summary>
     private const string PathKey = "//path";
 
-    /// <summary>Returns null if the file does not exist, is not readable, or has the settings of another path.</summary>
+    /// <summary>
+    /// Returns null if the file does not exist, is not readable, or has the settings of another path.
+    /// </summary>
     public static Dictionary<string, string?>? TryRead(string file, string path, ILogger logger)
     {
         try

@@ -6,8 +6,8 @@ namespace Quoll.Hosting;
 internal static class HiddenAddress
 {
     /// <summary>
-    /// True if other machines cannot reach this server at the address that its own name has here. Debian assigns a loopback address to the
-    /// machine's own name. The server must then listen at all its addresses.
+    /// True if other machines cannot reach this server at the address that its own name has here. Debian assigns a
+    /// loopback address to the machine's own name. The server must then listen at all its addresses.
     /// </summary>
     /// <param name="own">The address of the server's own name.</param>
     /// <param name="others">The addresses of the others; null for one whose name is unknown.</param>

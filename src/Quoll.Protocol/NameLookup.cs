@@ -3,7 +3,9 @@ using System.Net.Sockets;
 
 namespace Quoll.Protocol;
 
-/// <summary>One caller's view of a lookup of <see cref="NameMemory"/>, and of the earlier answers for its name.</summary>
+/// <summary>
+/// One caller's view of a lookup of <see cref="NameMemory"/>, and of the earlier answers for its name.
+/// </summary>
 internal sealed class NameLookup(string host, NameMemory.Entry entry)
 {
     private readonly long _askedAt = entry.AskedAt;
@@ -31,7 +33,9 @@ internal sealed class NameLookup(string host, NameMemory.Entry entry)
             (int)failure.SocketErrorCode, $"the lookup of the name {host} has failed: {failure.Message}")
         : LastAddresses;
 
-    /// <summary>Waits for the end of the lookup, or for the token. An earlier answer ends the wait after a moment.</summary>
+    /// <summary>
+    /// Waits for the end of the lookup, or for the token. An earlier answer ends the wait after a moment.
+    /// </summary>
     public async Task WaitAsync(Func<bool> hasAnswer, CancellationToken stop)
     {
         await Done.WaitAsync(hasAnswer() ? Left(NameMemory.Moment) : Timeout.InfiniteTimeSpan, stop)

@@ -26,12 +26,14 @@ internal sealed class NameMemory(Func<string, IPAddress[]> resolve, TimeProvider
     public static NameMemory Shared { get; } = new(HostAddresses.Of, TimeProvider.System);
 
     /// <summary>Runs the lookup of a name.</summary>
-    public Action<string, Action> Start { get; init; } = OnThread;
+    public Action<Action> Start { get; init; } = OnThread;
 
     public static string Unfinished(string host) => $"the lookup of the name {host} has not finished";
 
-    /// <summary>Starts a lookup, unless one is running. It may wait for a new thread, but not for a name server.</summary>
-    public NameLookup Begin(string host)
+    /// <summary>Starts a lookup, unless one is running.</summary>
+    /// <param name="host">The name.</param>
+    /// <param name="runsHere">True if a new lookup runs within the call, and so needs no thread.</param>
+    public NameLookup Begin(string host, bool runsHere = false)
     {
         if (IPAddress.TryParse(host, out var address))
             return new(host, new Entry(clock) { Last = new([address], clock.GetTimestamp()) });
@@ -53,8 +55,10 @@ internal sealed class NameMemory(Func<string, IPAddress[]> resolve, TimeProvider
             lookup = new(host, entry);
         }
 
-        if (done is not null)
-            Start(host, () => Run(host, entry, done));
+        if (done is not null && runsHere)
+            Run(host, entry, done);
+        else if (done is not null)
+            Start(() => Run(host, entry, done));
         return lookup;
     }
 
@@ -85,15 +89,11 @@ internal sealed class NameMemory(Func<string, IPAddress[]> resolve, TimeProvider
     public Task<IPAddress[]> RecallAsync(string host, CancellationToken stop) =>
         Begin(host).LastAddresses is [_, ..] known ? Task.FromResult(known) : FindAsync(host, stop);
 
-    private static void OnThread(string host, Action lookUp)
+    private static void OnThread(Action lookUp)
     {
         try
         {
-            // No name server is asked for this name.
-            if (host == "localhost")
-                lookUp();
-            else
-                new Thread(lookUp.Invoke) { IsBackground = true, Name = "Quoll lookup" }.UnsafeStart();
+            new Thread(lookUp.Invoke) { IsBackground = true, Name = "Quoll lookup" }.UnsafeStart();
         }
         catch (OutOfMemoryException)
         {

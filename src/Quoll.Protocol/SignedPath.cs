@@ -17,7 +17,9 @@ internal static class SignedPath
     /// <summary>A check for this version succeeds if the znode is signed.</summary>
     public const int IsSigned = -2;
 
-    /// <summary>A check for this version succeeds if the znode is persistent, which a client's stat does not show.</summary>
+    /// <summary>
+    /// A check for this version succeeds if the znode is persistent, which a client's stat does not show.
+    /// </summary>
     public const int IsPersistent = int.MinValue + 2;
 
     /// <summary>A check for this version succeeds if the znode is persistent, and its ACL was never set.</summary>

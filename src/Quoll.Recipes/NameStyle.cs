@@ -8,7 +8,9 @@ public enum NameStyle
     /// <summary>The names of Curator and of Go clients: <c>_c_</c>, an id, <c>-lock-</c> and the number.</summary>
     Curator,
 
-    /// <summary>The names of kazoo: an id, <c>__lock__</c> and the number. As with kazoo, the path is permanent.</summary>
+    /// <summary>
+    /// The names of kazoo: an id, <c>__lock__</c> and the number. As with kazoo, the path is permanent.
+    /// </summary>
     Kazoo,
 
     /// <summary>

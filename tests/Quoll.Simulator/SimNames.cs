@@ -27,7 +27,7 @@ internal sealed class SimNames(Simulation simulation)
     {
         if (_answers.Count == 0)
             OnUpdated();
-        _known[server.Id] = new NameMemory(LookUp, TimeProvider.System) { Start = (_, lookUp) => lookUp() };
+        _known[server.Id] = new NameMemory(LookUp, TimeProvider.System) { Start = lookUp => lookUp() };
     }
 
     /// <summary>

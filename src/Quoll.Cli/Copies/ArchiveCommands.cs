@@ -156,6 +156,8 @@ internal static class ArchiveCommands
             var count = 0L;
             await foreach (var difference in SubtreeDiff.CompareAsync(Walk(client, left), Walk(second ?? client, right)))
             {
+                if (IsIdleLockPath(difference))
+                    continue;
                 invocation.ExitCode = ExitCode.Refused;
                 Show(invocation, difference);
             }
@@ -174,6 +176,10 @@ internal static class ArchiveCommands
             }
         }, invocation => invocation.ExitCode == ExitCode.Refused), left, right, other);
     }
+
+    // A copy leaves such a path out, and the leader will soon delete the original.
+    private static bool IsIdleLockPath(Difference difference) => (difference.Left is null || difference.Right is null)
+        && (difference.Left ?? difference.Right)!.Stat is { NumChildren: 0 } stat && SignedPath.Matches(stat);
 
     private static void Show(Invocation invocation, Difference difference)
     {

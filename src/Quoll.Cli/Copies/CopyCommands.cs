@@ -87,6 +87,9 @@ internal static class CopyCommands
     private static ZnodePair PairOf(Visited visited, string source, string target)
     {
         var path = ZnodeCopy.PathIn(target, Subtree.Below(source, visited.Path));
-        return new ZnodePair(path, visited.CopyAt(path), null);
+        var copy = visited.CopyAt(path);
+
+        // The znode that the user has named is always written.
+        return new ZnodePair(path, copy with { IsLockPath = copy.IsLockPath && visited.Path != source }, null);
     }
 }

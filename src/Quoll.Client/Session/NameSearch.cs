@@ -10,10 +10,13 @@ namespace Quoll.Client.Session;
 /// <param name="all">The servers that the client may try next.</param>
 internal sealed class NameSearch(NameMemory names, TimeSpan maxAge, TimeSpan limit, IReadOnlyList<ServerAddress> all)
 {
+    /// <summary>True if <see cref="Find"/> has returned an answer that is not recent.</summary>
+    public bool HasFoundOld { get; private set; }
+
     /// <summary>Blocks, and so needs no thread pool.</summary>
     public IPAddress[] Find(string host, CancellationToken ended)
     {
-        var lookup = names.Begin(host);
+        var lookup = names.Begin(host, runsHere: host == "localhost");
         if (!lookup.Done.Wait(lookup.Left(Lifetime.Earlier(NameMemory.Moment, limit / 2)), ended))
         {
             // Otherwise each name would cost an attempt of its own.
@@ -22,6 +25,8 @@ internal sealed class NameSearch(NameMemory names, TimeSpan maxAge, TimeSpan lim
             if (!lookup.Done.Wait(lookup.Left(limit / 2), ended) && !lookup.HasAnswer(maxAge))
                 lookup.Done.Wait(ended);
         }
+
+        HasFoundOld = !lookup.HasAnswer(NameMemory.Recent);
 
         // A name may resolve to several servers. Not all clients of a program should choose the same one.
         var addresses = lookup.Require(maxAge);

@@ -22,7 +22,9 @@ internal sealed class OpenParents
     /// </summary>
     private readonly Dictionary<string, (TimeSpan At, int Xid)> _created = [];
 
-    /// <summary>True if the znode is known to be open. An old entry adds its reads to <paramref name="unsent"/>.</summary>
+    /// <summary>
+    /// True if the znode is known to be open. An old entry adds its reads to <paramref name="unsent"/>.
+    /// </summary>
     public bool Use(string path, TimeSpan now, Queue<Request> unsent)
     {
         if (AgeOf(path, now) >= TrustedFor)

@@ -21,8 +21,10 @@ internal static class OwnThread
     /// <summary>The same, ahead of the actions that wait.</summary>
     public static void PostFirst(Action start) => Starter.Run(start, isUrgent: true);
 
-    /// <summary>Runs the work on a new thread, or on the pool if the system refuses one.</summary>
-    public static void Start(string name, Action work) => Post(() =>
+    /// <summary>
+    /// Runs the work on a new thread, or on the pool if the system refuses one. A connection waits for it.
+    /// </summary>
+    public static void Start(string name, Action work) => PostFirst(() =>
     {
         if (!TryStart(name, work))
             ThreadPool.UnsafeQueueUserWorkItem(static late => late(), work, preferLocal: false);

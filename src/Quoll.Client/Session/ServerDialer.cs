@@ -119,6 +119,9 @@ internal static class ServerDialer
         NameMemory names, ServerAddress server, CancellationToken cancellation)
     {
         var addresses = await names.RequireAsync(server.Host, cancellation).ConfigureAwait(false);
+
+        // A name may resolve to several servers, and the next probe should reach another one.
+        Random.Shared.Shuffle(addresses);
         var (stream, _) = await AddressRace.OpenAsync(addresses, server.Port, AddressRace.Delay, cancellation)
             .ConfigureAwait(false);
         return stream;

@@ -18,7 +18,8 @@ internal sealed class ThreadConnection(
 
     public override void Open()
     {
-        Delay = "the client is waiting for a thread; earlier attempts may hang in the program's code for TLS";
+        Delay = "the client is waiting for a thread; the machine may be overloaded, or refuse new threads"
+            + (Host.Options.Tls is null ? "" : ", or earlier attempts may hang in the program's code for TLS");
         threads.Run(Run);
     }
 

@@ -9,7 +9,8 @@ internal sealed class TokenBatch
 {
     private static readonly TimeSpan MinPatience = TimeSpan.FromMilliseconds(500);
 
-    private static readonly ThreadGroup Threads = new("Quoll callbacks", limit: 64, () => ClockThread.Instance.IsRunning)
+    private static readonly ThreadGroup Threads =
+        new("Quoll callbacks", limit: 64, () => ClockThread.Instance.IsRunning)
     {
         Schedule = OwnThread.PostFirst,
     };

@@ -15,7 +15,9 @@ internal sealed class KeptContainer(ZooKeeperClient bound, string path, int vers
     public const string Child = "keep";
     private const int Untouched = 1;
 
-    /// <summary>Null until <see cref="Keep"/>. The result is false if the path is persistent, and needs no child.</summary>
+    /// <summary>
+    /// Null until <see cref="Keep"/>. The result is false if the path is persistent, and needs no child.
+    /// </summary>
     public Task<bool>? Keeping { get; private set; }
 
     /// <summary>True for a container as a recipe creates it, or as it is after its data was cleared.</summary>
@@ -25,7 +27,8 @@ internal sealed class KeptContainer(ZooKeeperClient bound, string path, int vers
     /// <summary>Creates a container unless it exists. Without the permission <c>w</c>, it is a plain one.</summary>
     public static async ValueTask CreateAsync(Retry retry, string path)
     {
-        var marked = new Transaction().Create(path, default, Creation.OwnContainer).Set(path, ReadOnlyMemory<byte>.Empty);
+        var marked = new Transaction().Create(path, default, Creation.OwnContainer)
+            .Set(path, ReadOnlyMemory<byte>.Empty);
         try
         {
             await retry.RunAsync(token => retry.Client.CommitAsync(marked, token)).ConfigureAwait(false);
@@ -37,22 +40,24 @@ internal sealed class KeptContainer(ZooKeeperClient bound, string path, int vers
         }
     }
 
-    /// <summary>Sends its first request at once. That is the create if the leader is known to lack the rule.</summary>
+    /// <summary>
+    /// For a write that follows at once. If the path is nearly certainly a container, the server gets the child first.
+    /// </summary>
     public void Keep()
     {
-        Keeping ??= KeepAsync();
+        Keeping ??= KeepAsync(asksFirst: versionAtJoin != Untouched);
         Keeping.Abandon();
     }
 
     /// <summary>
-    /// For a contender that leaves a path that was written to. If the data was cleared again, the last contender deletes
-    /// the container, so that the next one gets a new one.
+    /// For a contender that leaves a path that was written to. If the data was cleared again, the last contender
+    /// deletes the container, so that the next one gets a new one.
     /// </summary>
     public async ValueTask SettleAsync(string own, Stat stat)
     {
         if (stat.DataLength > 0)
         {
-            await KeepAsync().ConfigureAwait(false);
+            await KeepAsync(asksFirst: true).ConfigureAwait(false);
             return;
         }
 
@@ -83,13 +88,19 @@ internal sealed class KeptContainer(ZooKeeperClient bound, string path, int vers
         }
     }
 
-    private async Task<bool> KeepAsync()
+    private async Task<bool> KeepAsync(bool asksFirst)
     {
-        if (await IsPersistentAsync().ConfigureAwait(false))
+        if (asksFirst && await IsPersistentAsync().ConfigureAwait(false))
             return false;
         try
         {
-            await bound.RetryInSession().TryCreateAsync($"{path}/{Child}", default, default).ConfigureAwait(false);
+            var (retry, child) = (bound.RetryInSession(), $"{path}/{Child}");
+            var isNew = await retry.TryCreateAsync(child, default, default).ConfigureAwait(false) is not null;
+            if (isNew && !asksFirst && await IsPersistentAsync().ConfigureAwait(false))
+            {
+                await retry.TryDeleteAsync(child).ConfigureAwait(false);
+                return false;
+            }
         }
         catch (ZooKeeperException e) when (e is not SessionExpiredException)
         {

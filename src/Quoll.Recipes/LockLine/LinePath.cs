@@ -14,7 +14,9 @@ internal sealed class LinePath
 {
     private const int MaxAttempts = 10;
 
-    /// <summary>For each connection, the epoch of a leader without the rule. A connection may outlast an election.</summary>
+    /// <summary>
+    /// For each connection, the epoch of a leader without the rule. A connection may outlast an election.
+    /// </summary>
     private static readonly ConditionalWeakTable<StateChange, StrongBox<long>> Refusals = [];
 
     private readonly ZooKeeperClient _bound;
@@ -79,7 +81,8 @@ internal sealed class LinePath
     // The check undoes the whole transaction under a leader that would never delete the path.
     private static async ValueTask<bool> TrySignAsync(Retry retry, string path)
     {
-        var (client, signed) = (retry.Client, new Transaction().Create(path, default, new() { IsForEphemerals = true }));
+        var client = retry.Client;
+        var signed = new Transaction().Create(path, default, new() { IsForEphemerals = true });
         for (var version = 0; version < SignedPath.Version; version++)
             signed.Set(path, ReadOnlyMemory<byte>.Empty);
         signed.Check(path, SignedPath.IsSigned);

@@ -31,8 +31,8 @@ internal sealed record FourLetterWord(Func<SslClientAuthenticationOptions>? Tls)
     public TimeSpan Limit { get; init; } = DefaultLimit;
 
     /// <summary>
-    /// The time for the lookup of a name, before <see cref="Limit"/> begins; null if that includes the lookup. By default,
-    /// a resolver waits 5 s for each of two dead name servers before it asks the third.
+    /// The time for the lookup of a name, before <see cref="Limit"/> begins; null if that includes the lookup. By
+    /// default, a resolver waits 5 s for each of two dead name servers before it asks the third.
     /// </summary>
     public TimeSpan? LookupLimit { get; init; } = TimeSpan.FromSeconds(12);
 

@@ -52,4 +52,20 @@ public sealed class LockPathCopyTests
 
         Task ImportAsync(string lines) => (shell with { Input = lines }).DoAsync("import /copy");
     }
+
+    [Fact]
+    public async Task Such_a_path_is_no_difference_and_is_moved_if_the_user_names_it()
+    {
+        await using var server = await ServerProcess.StartAsync(
+            ServerKind.Quoll, "znode.container.checkIntervalMs=3600000");
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        var shell = new InProcessShell(server.Address);
+        await (await new DistributedLock(client, "/app/lock").AcquireAsync()).DisposeAsync();
+
+        await shell.DoAsync("cp -r /app /copy");
+        await shell.DoAsync("diff /app /copy");
+        await shell.DoAsync("mv /app/lock /moved");
+
+        Assert.NotNull(await client.ExistsAsync("/moved"));
+    }
 }

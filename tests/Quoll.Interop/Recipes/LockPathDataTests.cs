@@ -166,10 +166,14 @@ public sealed class LockPathDataTests
         await using (await LockAsync(client, "/plain"))
             await client.SetAsync("/plain", "kept");
         await using (var killed = await ZooKeeperClient.ConnectAsync(server.Address))
-            await (await LockAsync(killed, "/fenced")).Fenced.SetAsync("/fenced", "kept"u8.ToArray());
+        {
+            var write = await (await LockAsync(killed, "/fenced")).Fenced.SetAsync("/fenced", "kept"u8.ToArray());
+            Assert.True((await killed.GetAsync("/fenced/keep")).Stat.Czxid < write.Mzxid);
+        }
 
         await UntilContainersAreDeletedAsync(client);
-        Assert.Equal(("kept", "kept"), ((await client.GetAsync("/plain")).Text, (await client.GetAsync("/fenced")).Text));
+        Assert.Equal(
+            ("kept", "kept"), ((await client.GetAsync("/plain")).Text, (await client.GetAsync("/fenced")).Text));
     }
 
     [Fact]
@@ -178,6 +182,9 @@ public sealed class LockPathDataTests
         await using var server = await StartAsync(ServerKind.Quoll);
         await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
         await client.CommitAsync(new Transaction().Create("/together").Set("/together", ""));
+        await client.CommitAsync(new Transaction().Create("/both").Set("/both", ""));
+        await using (var held = await LockAsync(client, "/both"))
+            await held.Fenced.SetAsync("/both", "data"u8.ToArray());
         string[] paths = ["/fenced", "/plain"];
         foreach (var path in paths.SelectMany(path => Enumerable.Repeat(path, 4)))
             await client.PutAsync(path, "");
@@ -191,7 +198,7 @@ public sealed class LockPathDataTests
             await held.Fenced.SetAsync("/fenced", "data"u8.ToArray());
         }
 
-        foreach (var path in paths.Append("/together"))
+        foreach (var path in paths.Concat(["/together", "/both"]))
             Assert.Empty((await client.GetChildrenAsync(path)).Names);
     }
 

@@ -67,7 +67,8 @@ public sealed class NeighbourLockTests(RecipeServers servers)
         var (root, addresses) = (await servers.CreateRootAsync(kind), await servers.AddressesAsync(kind));
         await using var client = await servers.ConnectAsync(kind, root);
         await client.CreateAsync(HeldMark.Parent);
-        await client.CommitAsync(new Transaction().Create("/lock", default, Protocol.CreateMode.Container).Set("/lock", ""));
+        await client.CommitAsync(
+            new Transaction().Create("/lock", default, Protocol.CreateMode.Container).Set("/lock", ""));
         var mutex = new DistributedLock(client, "/lock", new LockOptions { NameStyle = NameStyle.Kazoo });
         await using (await mutex.AcquireAsync())
             await client.SetAsync("/lock", "data");

@@ -4,7 +4,9 @@ using Quoll.Tools.Subtrees;
 
 namespace Quoll.Interop.Security;
 
-/// <summary>One draw of <see cref="SeededAclTests"/>: a source, a destination, and a way to write the one there.</summary>
+/// <summary>
+/// One draw of <see cref="SeededAclTests"/>: a source, a destination, and a way to write the one there.
+/// </summary>
 internal sealed class AclScene
 {
     private const Permissions NoAdmin = Permissions.All & ~Permissions.Admin;
@@ -86,7 +88,8 @@ internal sealed class AclScene
     public string Export(int records) => string.Concat(Source.Take(records).Select(each =>
         each.Value.Acl.SequenceEqual(AclEntry.Open) && !(IsSpelledOut && each.Key == "")
             ? $$"""{"path":"{{each.Key}}","data":"{{each.Value.Data}}"}{{'\n'}}"""
-            : $$"""{"path":"{{each.Key}}","data":"{{each.Value.Data}}","acl":"{{AclText.Join(each.Value.Acl)}}"}{{'\n'}}"""));
+            : $$"""{"path":"{{each.Key}}","data":"{{each.Value.Data}}","""
+                + $$"""{{'"'}}acl":"{{AclText.Join(each.Value.Acl)}}"}{{'\n'}}"""));
 
     public override string ToString() =>
         $"{Way}, {Option}, {Interruption} ({FirstPart}), gap '{Gap}', spelled out: {IsSpelledOut}\n"
@@ -113,6 +116,8 @@ internal enum AclInterruption
     /// <summary>An import has written only the first records, and is repeated.</summary>
     AfterFirstPart,
 
-    /// <summary>The reply to the command's first transaction is lost, and the user follows the message's advice.</summary>
+    /// <summary>
+    /// The reply to the command's first transaction is lost, and the user follows the message's advice.
+    /// </summary>
     LostReply,
 }

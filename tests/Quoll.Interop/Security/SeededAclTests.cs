@@ -96,7 +96,8 @@ public sealed class SeededAclTests : IAsyncDisposable
             $"zookeeper.client.secure=true\nzookeeper.ssl.keyStore.location={ann}\n"
             + $"zookeeper.ssl.trustStore.location={_authority.Trust}\nzookeeper.ssl.trustStore.type=PEM\n");
         _api = _login == Login.Certificate ? new(_adminPort, _authority.Trust, ann, "127.0.0.1") : new(_adminPort);
-        var options = new ZooKeeperClientOptions { ConnectionString = _server.Address, SessionTimeout = Timeouts.Session };
+        var options =
+            new ZooKeeperClientOptions { ConnectionString = _server.Address, SessionTimeout = Timeouts.Session };
         _outsider = await ZooKeeperClient.ConnectAsync(options with { Connect = ConnectFromOutsideAsync });
         _super = await ZooKeeperClient.ConnectAsync(
             options with { Credentials = [Credential.Digest("super", ServerProcess.SuperPassword)] });
@@ -152,7 +153,8 @@ public sealed class SeededAclTests : IAsyncDisposable
         if (place.Scene.Way == AclWay.Undo)
         {
             await _super.CommitAsync(
-                place.Scene.Source.Keys.Reverse().Aggregate(new Transaction(), (all, path) => all.Delete(place.Root + path)));
+                place.Scene.Source.Keys.Reverse()
+                    .Aggregate(new Transaction(), (all, path) => all.Delete(place.Root + path)));
         }
     }
 
@@ -237,7 +239,8 @@ public sealed class SeededAclTests : IAsyncDisposable
             var (full, above) = (place.Parent + path, after[AclScene.Above(path)].Acl);
             var (own, allowed) = (await RightsOfOutsiderAsync(full), await RightsOfOutsiderAsync(AclScene.Above(full)));
             var isCopy = full.StartsWith(place.Root, StringComparison.Ordinal);
-            var hasNewUser = znode.Acl.Any(entry => !above.Any(other => (other.Scheme, other.Id) == (entry.Scheme, entry.Id)));
+            var hasNewUser = znode.Acl.Any(
+                entry => !above.Any(other => (other.Scheme, other.Id) == (entry.Scheme, entry.Id)));
             var isMoreOpen = (own & ~allowed) != 0 || (allowed == 0 && hasNewUser);
             var isNamed = isCopy && place.Scene.NamesAclOf(full[place.Root.Length..]);
 

@@ -51,7 +51,8 @@ internal sealed class NameServerPair : IDisposable
     {
         var end = Array.IndexOf(query, (byte)0, 12) + 5;
         byte[] record = query[end - 3] == 1 ? [0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4, 127, 0, 0, 1] : [];
-        return [.. query[..2], 0x81, 0x80, 0, 1, 0, (byte)(record.Length / 16), 0, 0, 0, 0, .. query[12..end], .. record];
+        var answers = (byte)(record.Length / 16);
+        return [.. query[..2], 0x81, 0x80, 0, 1, 0, answers, 0, 0, 0, 0, .. query[12..end], .. record];
     }
 
     private async Task ServeAsync(int index)

@@ -76,7 +76,8 @@ public sealed class BurdenedHostTests
 
         await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
         await Deadline.UntilAsync(
-            WaitTimeout, "the lock is free", async () => await client.ExistsAsync("/lock") is null or { NumChildren: 0 });
+            WaitTimeout, "the lock is free",
+            async () => await client.ExistsAsync("/lock") is null or { NumChildren: 0 });
     }
 
     [Fact]

@@ -122,7 +122,8 @@ internal sealed class BurdenedProgram
     {
         var clients = Enumerable.Range(0, 50).Select(_ => new ZooKeeperClient(_client.Options)).ToArray();
         var sessions = Array.ConvertAll(clients, client => client.GetSessionAsync().AsTask().Result);
-        var linked = Array.ConvertAll(sessions, each => CancellationTokenSource.CreateLinkedTokenSource(each.Hold().Lost));
+        var linked = Array.ConvertAll(
+            sessions, each => CancellationTokenSource.CreateLinkedTokenSource(each.Hold().Lost));
         using var listener = Listen(() => Released.WaitOne());
         OwnThread.Post(() => Released.WaitOne());
         BlockPool();
@@ -145,7 +146,8 @@ internal sealed class BurdenedProgram
     public void FailInListeners()
     {
         var failures = 0;
-        using var listener = Listen(() => throw new InvalidOperationException($"{Interlocked.Increment(ref failures)}"));
+        using var listener = Listen(
+            () => throw new InvalidOperationException($"{Interlocked.Increment(ref failures)}"));
         using (var client = new ZooKeeperClient(_client.Options))
         {
             client.GetSessionAsync().AsTask().Result.Hold().Lost.Register(() => throw new InvalidOperationException());

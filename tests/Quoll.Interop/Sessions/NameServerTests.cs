@@ -20,7 +20,8 @@ public sealed class NameServerTests
 
         // On a slow machine, the server may need more than a probe's 2 s for its answer.
         var code = await program.EndAsync();
-        Assert.True(code == 0 || $"{program}".Contains("accepted the connection", StringComparison.Ordinal), $"{program}");
+        Assert.True(
+            code == 0 || $"{program}".Contains("accepted the connection", StringComparison.Ordinal), $"{program}");
     }
 
     [Theory]

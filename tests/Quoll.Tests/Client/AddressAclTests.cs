@@ -44,7 +44,8 @@ public sealed class AddressAclTests : IAsyncLifetime
             _app.CreateAsync("/a/closed").AsTask(), _app.TryCreateAsync("/taken").AsTask(),
             _app.CreateAsync("/taken/child").AsTask(), _app.CreateAsync("/app/new").AsTask(),
             _app.CreateAsync("/app/new/child").AsTask(), _app.CreateAsync("/b").AsTask(),
-            _app.CreateAsync("/b/open").AsTask(), _app.CreateAsync("/c", "", new CreateOptions { Acl = Closed }).AsTask(),
+            _app.CreateAsync("/b/open").AsTask(),
+            _app.CreateAsync("/c", "", new CreateOptions { Acl = Closed }).AsTask(),
             _app.CreateAsync("/c/child").AsTask());
 
         await AssertClosedAsync("/a/closed", "/taken/child", "/app/new/child", "/c/child");
@@ -90,7 +91,8 @@ public sealed class AddressAclTests : IAsyncLifetime
     [Fact]
     public async Task A_reader_that_fills_a_drop_box_does_not_lock_its_owner_out()
     {
-        AclEntry reader = Closed[0] with { Permissions = Permissions.Read }, owner = new(Permissions.All, "digest", "a:b");
+        var reader = Closed[0] with { Permissions = Permissions.Read };
+        var owner = new AclEntry(Permissions.All, "digest", "a:b");
         await _other.SetAclAsync("/app", [reader, owner, new(Permissions.Create, "world", "anyone")]);
 
         await _app.CreateAsync("/app/letter");
@@ -101,7 +103,8 @@ public sealed class AddressAclTests : IAsyncLifetime
     [Fact]
     public async Task The_only_reader_of_a_drop_box_can_still_lock_there()
     {
-        var (reader, changes) = (Closed[0] with { Permissions = Permissions.Read }, Permissions.All & ~Permissions.Read);
+        var reader = Closed[0] with { Permissions = Permissions.Read };
+        var changes = Permissions.All & ~Permissions.Read;
         await _other.SetAclAsync("/app", [reader, new(changes, "world", "anyone")]);
 
         await using var held = await new DistributedLock(_app, "/app/locks/one").AcquireAsync();
@@ -112,7 +115,8 @@ public sealed class AddressAclTests : IAsyncLifetime
     [Fact]
     public async Task Anybody_can_still_fill_a_drop_box_and_is_refused_by_the_server_elsewhere()
     {
-        await _other.SetAclAsync("/app", [new(Permissions.Create, "world", "anyone"), new(Permissions.All, "digest", "a:b")]);
+        await _other.SetAclAsync(
+            "/app", [new(Permissions.Create, "world", "anyone"), new(Permissions.All, "digest", "a:b")]);
         await _app.CreateAsync("/app/letter");
         await _app.SetAclAsync("/", AclEntry.ReadOnly);
 

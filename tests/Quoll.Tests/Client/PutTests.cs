@@ -75,7 +75,8 @@ public sealed class PutTests : IAsyncLifetime
     public async Task A_fenced_write_keeps_the_locks_container_and_adds_nothing_to_a_znode_that_existed()
     {
         await _client.PutAsync("/tenants/6", "");
-        await _client.CommitAsync(new Transaction().Create("/tenants/7", default, CreateMode.Container).Set("/tenants/7", ""));
+        await _client.CommitAsync(
+            new Transaction().Create("/tenants/7", default, CreateMode.Container).Set("/tenants/7", ""));
         await using var kept = await new DistributedLock(_client, "/tenants/6").AcquireAsync();
         await using var held = await new DistributedLock(_client, "/tenants/7").AcquireAsync();
 

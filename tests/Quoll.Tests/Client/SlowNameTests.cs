@@ -29,7 +29,8 @@ public sealed class SlowNameTests : IAsyncLifetime
         _dns.Hold();
         Connect("zk1", "zk2", "zk3");
 
-        await UntilAsync(() => _client.LastAttempt?.Contains(": the lookup of the name zk") == true && _dns.Asked.Count > 2);
+        await UntilAsync(
+            () => _client.LastAttempt?.Contains(": the lookup of the name zk") == true && _dns.Asked.Count > 2);
         Assert.Equal(["zk1", "zk2", "zk3"], _dns.Asked.Order());
         _dns.Release();
 
@@ -51,6 +52,26 @@ public sealed class SlowNameTests : IAsyncLifetime
 
         Assert.Same(session, _client.Session);
         Assert.True(_dns.Asked.Count > 1);
+    }
+
+    [Fact]
+    public async Task Another_ensemble_at_an_old_address_does_not_end_the_session()
+    {
+        var session = await Connect("zk1").GetSessionAsync();
+        _dns.Clock.Advance(TimeSpan.FromDays(1));
+        _dns.Error = SocketError.TryAgain;
+        await using var other = await Ensembles.StartAsync(new() { ListenOnLoopback = true });
+
+        // That ensemble is further ahead, and its session has ended.
+        await using (var writer = other.CreateClient())
+            await Task.WhenAll(Enumerable.Range(0, 20).Select(each => writer.CreateAsync($"/{each}").AsTask()));
+
+        _client.SetServers($"zk1:{other.Servers[0].EndPoint!.Port}");
+        await UntilAsync(() => _client.LastAttempt?.Contains("does not know the session") == true);
+        _client.SetServers($"zk1:{_zk.Servers[0].EndPoint!.Port}");
+
+        await _client.ExistsAsync("/");
+        Assert.Same(session, _client.Session);
     }
 
     [Fact]

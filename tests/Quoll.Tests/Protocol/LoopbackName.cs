@@ -42,7 +42,8 @@ internal sealed class LoopbackName : IDisposable
 
     /// <summary>True while a SYN to this address has no answer.</summary>
     public bool IsCalled(int index) => IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpConnections()
-        .Any(each => each.State == TcpState.SynSent && each.RemoteEndPoint.Equals(new IPEndPoint(Addresses[index], Port)));
+        .Any(each => each.State == TcpState.SynSent
+            && each.RemoteEndPoint.Equals(new IPEndPoint(Addresses[index], Port)));
 
     public Task<Socket> AcceptAsync(int index) => _listeners[index].AcceptAsync();
 

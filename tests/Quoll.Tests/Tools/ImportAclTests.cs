@@ -41,7 +41,8 @@ public sealed class ImportAclTests
     {
         await using var zk = await Ensembles.StartAsync(new() { ListenOnLoopback = true });
         await using var client = Connect(zk, hasLogin: false);
-        await client.CreateAsync("/read", default, new CreateOptions { Acl = [.. Closed, .. AclEntry.ReadOnly] }, Token);
+        await client.CreateAsync(
+            "/read", default, new CreateOptions { Acl = [.. Closed, .. AclEntry.ReadOnly] }, Token);
 
         var plan = await PlanAsync(client, Overwrite.Nothing, ("/read/new", null));
 
