@@ -6,24 +6,8 @@ namespace Quoll.Protocol;
 /// <summary>Looks up hosts for the server, the client and the tools. .NET's own lookup throws for 0.0.0.0.</summary>
 internal static class HostAddresses
 {
-    /// <summary>Returns the addresses of a name. An IP address stands for itself.</summary>
+    /// <summary>Returns the addresses of a name. An IP address stands for itself. Blocks.</summary>
     /// <exception cref="SocketException">The name does not resolve.</exception>
-    public static async Task<IPAddress[]> OfAsync(string host, CancellationToken stop)
-    {
-        if (IPAddress.TryParse(host, out var address))
-            return [address];
-        try
-        {
-            return await Dns.GetHostAddressesAsync(host, stop).ConfigureAwait(false);
-        }
-        catch (ArgumentOutOfRangeException)
-        {
-            // The name is longer than DNS allows.
-            throw new SocketException((int)SocketError.HostNotFound);
-        }
-    }
-
-    /// <summary>Like <see cref="OfAsync"/>, but blocks, and so needs no thread pool.</summary>
     public static IPAddress[] Of(string host)
     {
         try
@@ -32,6 +16,7 @@ internal static class HostAddresses
         }
         catch (ArgumentOutOfRangeException)
         {
+            // The name is longer than DNS allows.
             throw new SocketException((int)SocketError.HostNotFound);
         }
     }

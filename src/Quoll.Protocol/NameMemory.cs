@@ -30,6 +30,12 @@ internal sealed class NameMemory(Func<string, IPAddress[]> resolve, TimeProvider
 
     public static string Unfinished(string host) => $"the lookup of the name {host} has not finished";
 
+    public bool Knows(string host)
+    {
+        lock (_names)
+            return _names.GetValueOrDefault(host)?.Last.At is not null;
+    }
+
     /// <summary>Starts a lookup, unless one is running.</summary>
     /// <param name="host">The name.</param>
     /// <param name="runsHere">True if a new lookup runs within the call, and so needs no thread.</param>

@@ -17,7 +17,7 @@ internal static class HostLookups
     {
         try
         {
-            var found = HostAddresses.OfAsync(host, CancellationToken.None).GetAwaiter().GetResult();
+            var found = NameMemory.Shared.RequireAsync(host, CancellationToken.None).GetAwaiter().GetResult();
             return Array.Find(found, at => at.AddressFamily == AddressFamily.InterNetwork) ?? found.FirstOrDefault();
         }
         catch (SocketException e)

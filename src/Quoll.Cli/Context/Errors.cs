@@ -35,6 +35,8 @@ internal static class Errors
             ErrorCode.NotEmpty => "Other clients may still need its children. ls lists them.",
             ErrorCode.BadVersion => "The znode has a different version: read it again, or omit the version.",
             ErrorCode.QuotaExceeded => "This write would exceed a hard quota. To see the limits, run listquota.",
+            ErrorCode.ConnectionLoss when e.Message.Contains("the lookup of the name", StringComparison.Ordinal) =>
+                "Check the names in --server, and this machine's name servers.",
             ErrorCode.ConnectionLoss =>
                 "Check the addresses in --server. "
                 + "Run quoll status to see whether the servers are running and have a quorum."

@@ -16,12 +16,15 @@ internal sealed class NameSearch(NameMemory names, TimeSpan maxAge, TimeSpan lim
     /// <summary>Blocks, and so needs no thread pool.</summary>
     public IPAddress[] Find(string host, CancellationToken ended)
     {
-        var lookup = names.Begin(host, runsHere: host == "localhost");
+        var lookup = Begin(host);
+
+        // The name servers may be down by the time that the client needs another server.
+        var others = all.Select(server => server.Host).Where(other => other != host).ToList();
+        others.FindAll(other => !names.Knows(other)).ForEach(other => Begin(other));
         if (!lookup.Done.Wait(lookup.Left(Lifetime.Earlier(NameMemory.Moment, limit / 2)), ended))
         {
             // Otherwise each name would cost an attempt of its own.
-            foreach (var server in all.Where(server => server.Host != host))
-                names.Begin(server.Host);
+            others.ForEach(other => Begin(other));
             if (!lookup.Done.Wait(lookup.Left(limit / 2), ended) && !lookup.HasAnswer(maxAge))
                 lookup.Done.Wait(ended);
         }
@@ -33,4 +36,6 @@ internal sealed class NameSearch(NameMemory names, TimeSpan maxAge, TimeSpan lim
         Random.Shared.Shuffle(addresses);
         return addresses;
     }
+
+    private NameLookup Begin(string host) => names.Begin(host, runsHere: host == "localhost");
 }

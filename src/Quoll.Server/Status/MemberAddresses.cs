@@ -41,7 +41,7 @@ internal sealed class MemberAddresses(Func<EnsembleConfig?> ensemble)
     {
         try
         {
-            var found = await HostAddresses.OfAsync(member.Host, CancellationToken.None);
+            var found = await NameMemory.Shared.RequireAsync(member.Host, CancellationToken.None);
             return found.Select(address => address.MapToIPv6());
         }
         catch (SocketException)

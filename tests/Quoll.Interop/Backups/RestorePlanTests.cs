@@ -168,7 +168,8 @@ public sealed class RestorePlanTests(RecipeServers servers)
         await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
         var shell = new InProcessShell(server.Address + chroot);
         await client.CreateAsync("/a", "x", new CreateOptions { Acl = [new(Permissions.All, "ip", "127.0.0.1")] });
-        await client.CreateAsync("/a/container", default, CreateMode.Container);
+        await client.CreateAsync(
+            "/a/container", default, new CreateOptions { Mode = CreateMode.Container, Acl = AclEntry.Open });
         var item = await AddItemAsync(client, "/a");
         var then = (await client.CreateAsync("/a/lock", default, CreateMode.Ephemeral)).Stat.Czxid;
         var (expected, _) = await shell.DoAsync($"export {path}");

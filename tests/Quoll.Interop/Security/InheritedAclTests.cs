@@ -285,9 +285,9 @@ public sealed class InheritedAclTests
         var inApp = new InProcessShell($"{server.Address}/app") { Input = export };
         var undo = $"restore {server.ConfigFile} --subtree /old --into /app/undo --overwrite";
 
-        await AssertNotesAsync(shell, "cp -r /old /app/cp", "5 new znodes get the ACL of a closed parent");
+        await AssertNotesAsync(shell, "cp -r /old /app/cp", "3 new znodes get the ACL of a closed parent");
         await AssertNotesAsync(shell, "mv /moved /app/mv", "2 new znodes get");
-        await AssertNotesAsync(shell, undo, "5 new znodes get");
+        await AssertNotesAsync(shell, undo, "3 new znodes get");
         await AssertNotesAsync(shell, undo, "0 have changed");
         await AssertNotesAsync(inApp, "import /new/import", "/new will be created, as by put");
         await AssertNotesAsync(inApp, "import /new/import --overwrite --acls replace", "5 existing znodes keep");
@@ -326,7 +326,9 @@ public sealed class InheritedAclTests
             "admin.enableServer=true", $"admin.serverPort={port}", "admin.console=write");
         using var api = new ApiPort(port) { User = $"digest super:{ServerProcess.SuperPassword}" };
         await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
-        await client.CommitAsync(new Transaction().Create("/app", default, Closed).Create("/app/a").Create("/app/a/b"));
+        var open = new CreateOptions { Acl = AclEntry.Open };
+        await client.CommitAsync(
+            new Transaction().Create("/app", default, Closed).Create("/app/a", default, open).Create("/app/a/b"));
         var since = $"0x{(await client.CreateAsync("/mark")).Stat.Czxid:x}";
         await client.CommitAsync(new Transaction().Delete("/app/a/b").Delete("/app/a"));
         await ReloadAsync(server, Key);

@@ -35,6 +35,7 @@ public sealed class NameServerTests
 
         Assert.NotEqual(0, await program.EndAsync());
         Assert.Contains("the lookup of the name zk.test has not finished", $"{program}", StringComparison.Ordinal);
+        Assert.DoesNotContain("quorum", $"{program}", StringComparison.Ordinal);
     }
 
     [Theory]

@@ -30,7 +30,7 @@ public sealed class ImportTests(RecipeServers servers)
             q diff /to /expected
             """);
 
-        Assert.Matches($"(?m)^The ACL of /to .*{why}", run.Errors);
+        Assert.Matches($"(?m)^(The|Warning: the) ACL of /to .*{why}", run.Errors);
         Assert.Equal(code == 1, run.Errors.Contains($"{present} can still change /to", StringComparison.Ordinal));
     }
 

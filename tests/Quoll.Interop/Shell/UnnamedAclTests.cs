@@ -51,13 +51,14 @@ public sealed class UnnamedAclTests(RecipeServers servers)
 
     [Theory]
     [EachServer]
-    public async Task Without_a_login_the_temporary_user_closes_nothing(ServerKind kind)
+    public async Task Without_a_login_the_parents_ACL_is_inherited_without_the_temporary_user(ServerKind kind)
     {
         var shell = await ShellAsync(kind, Closed);
 
         await (shell with { Input = Lines(("", null), ("/a", Closed), ("/a/b", Closed)) }).DoAsync("import /prod/app");
 
-        Assert.Equal(["/app"], await OpenBelowAsync(shell, "/prod"));
+        Assert.Equal((await shell.DoAsync("getAcl /prod")).Output, (await shell.DoAsync("getAcl /prod/app")).Output);
+        Assert.Empty(await OpenBelowAsync(shell, "/prod"));
     }
 
     [Theory]

@@ -99,6 +99,17 @@ public class DoctorTests
         }
     }
 
+    [Fact]
+    public void A_slow_answer_is_no_reason_to_open_the_metrics_to_everybody()
+    {
+        const string Refusal = "it accepted the connection, but timed out after 2 s";
+
+        var finding = Assert.Single(ServerChecks.Unchecked([Member(1, ServerRole.Leader) with { Refusal = Refusal }]));
+
+        Assert.DoesNotContain("whitelist", $"{finding}", StringComparison.Ordinal);
+        Assert.Contains("--timeout", $"{finding}", StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(false, false, true), InlineData(true, true, true), InlineData(true, false, false)]
     public void Metrics_that_a_secured_server_refuses_are_skipped_in_one_line(

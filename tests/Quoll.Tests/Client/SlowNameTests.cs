@@ -55,6 +55,23 @@ public sealed class SlowNameTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_session_moves_without_a_name_server_to_a_name_that_it_has_never_used()
+    {
+        string[] names = ["zk1", "zk2", "zk3"];
+        var session = await Connect(names).GetSessionAsync();
+        await UntilAsync(() => names.All(_dns.Memory.Knows));
+        _dns.Error = SocketError.TryAgain;
+
+        foreach (var name in names)
+        {
+            _client.SetServers($"{name}:{_zk.Servers[0].EndPoint!.Port}");
+            await _client.ExistsAsync("/");
+        }
+
+        Assert.Same(session, _client.Session);
+    }
+
+    [Fact]
     public async Task Another_ensemble_at_an_old_address_does_not_end_the_session()
     {
         var session = await Connect("zk1").GetSessionAsync();

@@ -152,6 +152,8 @@ public sealed class JobRecordTests
         var copy = scene.Start("a", configure: options => options with { ContainersBelow = ["/"] });
         copy.Stop();
 
+        // The leader reads the server's clock by a write to this path, which therefore stays.
+        await scene.Admin.DeleteRecursiveAsync($"{JobScene.Path}/leader");
         scene.AdvanceTo("02:35:00");
 
         Assert.Equal(["record"], (await scene.Admin.GetChildrenAsync(JobScene.Path)).Names);

@@ -8,8 +8,8 @@ public sealed class HostAddressTests
     [Theory]
     [InlineData("0.0.0.0")]
     [InlineData("::")]
-    public async Task A_wildcard_stands_for_itself(string host) => Assert.Equal(
-        IPAddress.Parse(host), Assert.Single(await HostAddresses.OfAsync(host, TestContext.Current.CancellationToken)));
+    public void A_wildcard_stands_for_itself(string host) =>
+        Assert.Equal(IPAddress.Parse(host), Assert.Single(HostAddresses.Of(host)));
 
     [Fact]
     public void Only_one_file_looks_up_hosts() => Assert.Single(
