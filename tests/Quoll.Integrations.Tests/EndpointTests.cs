@@ -257,8 +257,8 @@ public sealed class EndpointTests : IAsyncLifetime
         Assert.Throws<ArgumentException>(() => new ServiceCollection().AddZooKeeperServiceInstance(name));
 
     private Task UntilListedAsync(string name, bool isListed) =>
-        AdvanceUntilAsync(async () =>
-            Describe(await ResolveAsync($"http://{name}")) == (isListed ? $"{_app.Urls.Single()}/" : $"{name}:80"));
+        AdvanceUntilAsync(async () => Describe(await ResolveAsync($"http://{name}"))
+            == $"{(isListed ? new Uri(_app.Urls.Single()) : RegisteredEndpoints.NoInstance)}");
 
     private Task<ServiceRegistration> RegisterAsync(string name, string address, int port, int? sslPort = null) =>
         new ServiceRegistry(_client, "/services")

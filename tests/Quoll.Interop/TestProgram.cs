@@ -1,3 +1,4 @@
+using Quoll.Interop.Frameworks;
 using Quoll.Interop.Recipes;
 using Quoll.Interop.Search;
 using Quoll.Interop.Servers;
@@ -19,6 +20,8 @@ internal static class TestProgram
             return await HolderProgram.RunAsync(connectionString, seconds);
         if (arguments is [BurdenedProgram.Verb, var scene, var address, .. var tlsFiles])
             return BurdenedProgram.Run(scene, address, tlsFiles);
+        if (arguments is [HungHostProgram.Verb, var server])
+            return HungHostProgram.Run(server);
         if (arguments is [MemorySearch.Verb, ..])
             return await MemorySearch.RunAsync(arguments);
 

@@ -29,7 +29,7 @@ internal sealed class Tiers(IXunitTestAssembly assembly) : XunitTestFrameworkDis
         "Ensembles.EnsembleTests.*(kinds: [Apache, Quoll, Quoll])",
         "Ensembles.ObserverMasterTests.*(votes: [Quoll, Quoll, Quoll]*",
         "Ensembles.ShippedDefaultsTests.*",
-        "Frameworks.TracedRetriesTests.*",
+        "Frameworks.HungHostTests.*", "Frameworks.TracedRetriesTests.*",
         "Manual.ReadmeSceneTests.*", "Manual.ChecklistSceneTests.*", "Manual.OutputTests.*",
         "Manual.ManualTests.The_commands_and_options*",
         "Packages.DebianPackageTests.The_commands_of_the_page*",
