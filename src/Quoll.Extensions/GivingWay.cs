@@ -22,10 +22,12 @@ internal sealed class GivingWay(TimeProvider clock)
 
     public void OnHealthy() => (_staysOut, _looks) = (false, 0);
 
-    /// <summary>For each round in which the host is unhealthy. True if it must give its znode up now.</summary>
-    public bool MustLeave(Lineup line)
+    /// <summary>For each round in which the host is not healthy. True if it must give its znode up now.</summary>
+    public bool MustLeave(Lineup line, HostHealth health)
     {
-        _looks = line is { Own: 0, Count: > 1 } ? Math.Min(_looks + 1, LooksOfLeader) : 0;
+        // A leader that is starting gets the same time for a pass as any other.
+        var isDue = line is { Own: 0, Count: > 1 } && health == HostHealth.Unhealthy;
+        _looks = isDue ? Math.Min(_looks + 1, LooksOfLeader) : 0;
         if (line.Own != 0)
         {
             _staysOut = line.Count > 0;

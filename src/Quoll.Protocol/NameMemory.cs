@@ -33,7 +33,7 @@ internal sealed class NameMemory(Func<string, IPAddress[]> resolve, TimeProvider
     public bool Knows(string host)
     {
         lock (_names)
-            return _names.GetValueOrDefault(host)?.Last.At is not null;
+            return IPAddress.TryParse(host, out _) || _names.GetValueOrDefault(host)?.Last.At is not null;
     }
 
     /// <summary>Starts a lookup, unless one is running.</summary>

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.Extensions.DependencyInjection;
 using Quoll.Recipes;
 
 namespace Quoll.Integrations.Tests;
@@ -7,7 +8,7 @@ namespace Quoll.Integrations.Tests;
 /// <summary>A call for a name reaches only a host that serves under that name.</summary>
 public sealed class NamedCallTests : WebHosts
 {
-    private static readonly Uri Master = new("http://master");
+    private static readonly Uri Leader = new("http://master");
 
     [Fact]
     public async Task A_host_that_leaves_service_hands_over_and_stands_again_after_its_return()
@@ -19,7 +20,7 @@ public sealed class NamedCallTests : WebHosts
 
         await using (await a.Presence.LeaveAsync())
         {
-            Assert.Equal("b", await Patient.GetStringAsync(Master));
+            Assert.Equal("b", await Patient.GetStringAsync(Leader));
             await UntilCandidatesAsync(1);
             Assert.False(a.Presence.IsInService);
             Assert.Null(a.Presence.GetLeadership("master"));
@@ -49,17 +50,40 @@ public sealed class NamedCallTests : WebHosts
     }
 
     [Fact]
+    public async Task Two_leaders_on_one_host_that_leave_service_do_not_end_each_others_terms()
+    {
+        var first = await new LeaderElection(Admin, "/masters").CampaignAsync();
+        var second = await new LeaderElection(Admin, "/seconds").CampaignAsync();
+        var a = await StartAsync("a", host => host.Services.AddZooKeeperLeaderService<Master>("second", "/seconds"));
+        var loads = 0;
+        a.Work = async (_, lost) =>
+        {
+            await (await a.Presence.LeaveAsync(lost)).DisposeAsync();
+            Interlocked.Increment(ref loads);
+            await new TaskCompletionSource().Task.WaitAsync(lost);
+        };
+        await first.DisposeAsync();
+        await UntilAsync(() => Task.FromResult(Volatile.Read(ref loads) == 1));
+        var term = a.Presence.GetLeadership("master");
+
+        await second.DisposeAsync();
+
+        await UntilAsync(() => Task.FromResult(Volatile.Read(ref loads) > 1));
+        Assert.Same(term, a.Presence.GetLeadership("master"));
+    }
+
+    [Fact]
     public async Task A_standby_at_the_address_of_a_dead_leader_refuses_and_the_recipe_waits_for_a_leader()
     {
         var dead = await new LeaderElection(Admin, "/masters").CampaignAsync();
         var a = await StartAsync("a");
         await using var stale = await ListAsync("master", a);
 
-        using var refusal = await Once.PostAsync(Master, null);
+        using var refusal = await Once.PostAsync(Leader, null);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, refusal.StatusCode);
         Assert.Equal(["master"], refusal.Headers.GetValues("Quoll-Refused"));
         Assert.Equal("a", await Once.GetStringAsync(a.Address));
-        var waiting = Patient.PostAsync(Master, null);
+        var waiting = Patient.PostAsync(Leader, null);
         await dead.DisposeAsync();
 
         Assert.Equal("a", await (await waiting).Content.ReadAsStringAsync());
@@ -91,12 +115,12 @@ public sealed class NamedCallTests : WebHosts
     {
         var a = await StartAsync("a");
         await UntilLeadsAsync(a);
-        Assert.Equal("a", await Once.GetStringAsync(Master));
+        Assert.Equal("a", await Once.GetStringAsync(Leader));
 
         await Zk.Servers[0].CrashAsync();
         await UntilAsync(() => Task.FromResult(a.Presence.GetLeadership("master") is null));
 
-        Assert.Equal("a", await Once.GetStringAsync(Master));
+        Assert.Equal("a", await Once.GetStringAsync(Leader));
     }
 
     [Fact]

@@ -52,6 +52,8 @@ public sealed class UnhealthyHostTests : WebHosts
     [Fact]
     public async Task An_unhealthy_standby_leaves_the_election_and_leads_if_nobody_else_does()
     {
+        // This znode is no candidate.
+        await Admin.PutAsync("/masters/report-0000000000", Array.Empty<byte>());
         var other = await new LeaderElection(Admin, "/masters").CampaignAsync();
         var a = await StartAsync("a", WatchHealth);
         await UntilCandidatesAsync(2);
@@ -61,6 +63,19 @@ public sealed class UnhealthyHostTests : WebHosts
         await other.DisposeAsync();
 
         await UntilLeadsAsync(a);
+    }
+
+    [Fact]
+    public async Task A_check_that_never_ends_does_not_prevent_the_recovery()
+    {
+        var a = await StartAsync("a", WatchHealth);
+        await UntilHealthyAsync(1);
+
+        a.BeforeCheck = () => new TaskCompletionSource().Task;
+        await UntilHealthyAsync(0);
+        a.BeforeCheck = () => Task.CompletedTask;
+
+        await UntilHealthyAsync(1);
     }
 
     [Fact]

@@ -97,18 +97,24 @@ public abstract class WebHosts : IAsyncLifetime
 
         public HealthStatus Health { get; set; } = HealthStatus.Healthy;
 
+        /// <summary>A health check waits for this, and ignores its token.</summary>
+        public Func<Task> BeforeCheck { get; set; } = () => Task.CompletedTask;
+
         /// <summary>Replaces the leader's work, which is to wait for the end of its term.</summary>
         public Func<LockHandle, CancellationToken, Task>? Work { get; set; }
     }
 
     protected sealed class IndexCheck(WebHost host) : IHealthCheck
     {
-        public Task<HealthCheckResult> CheckHealthAsync(
-            HealthCheckContext context, CancellationToken cancellationToken = default) =>
-            Task.FromResult(new HealthCheckResult(host.Health));
+        public async Task<HealthCheckResult> CheckHealthAsync(
+            HealthCheckContext context, CancellationToken cancellationToken = default)
+        {
+            await host.BeforeCheck();
+            return new HealthCheckResult(host.Health);
+        }
     }
 
-    private sealed class Master(WebHost host) : ILeaderService
+    protected sealed class Master(WebHost host) : ILeaderService
     {
         public Task ExecuteAsync(LockHandle leadership, CancellationToken cancellationToken) =>
             host.Work?.Invoke(leadership, cancellationToken)

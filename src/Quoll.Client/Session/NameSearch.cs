@@ -20,7 +20,8 @@ internal sealed class NameSearch(NameMemory names, TimeSpan maxAge, TimeSpan lim
 
         // The name servers may be down by the time that the client needs another server.
         var others = all.Select(server => server.Host).Where(other => other != host).ToList();
-        others.FindAll(other => !names.Knows(other)).ForEach(other => Begin(other));
+        if (others.FindAll(other => !names.Knows(other)) is [_, ..] unknown)
+            OwnThread.Post(() => unknown.ForEach(other => Begin(other)));
         if (!lookup.Done.Wait(lookup.Left(Lifetime.Earlier(NameMemory.Moment, limit / 2)), ended))
         {
             // Otherwise each name would cost an attempt of its own.

@@ -11,7 +11,7 @@ namespace Quoll.Recipes.Elections;
 internal readonly record struct Lineup(int Count, int Own, string? OwnName = null);
 
 /// <summary>Lets a thread outside the pool see a candidate's place, and end it, while the pool is blocked.</summary>
-internal sealed class Candidacy(ZooKeeperClient client, string path)
+internal sealed class Candidacy(ZooKeeperClient client, string path, NameStyle style)
 {
     private volatile Place? _place;
     private volatile Term? _term;
@@ -27,7 +27,10 @@ internal sealed class Candidacy(ZooKeeperClient client, string path)
     {
         if (client.State.State != ConnectionState.Connected || client.ListWithoutPool(path, wait) is not { } names)
             return null;
-        var (line, place) = (QueueOrder.Sorted(names), _place);
+
+        // The path may also have the program's own numbered znodes, and a lock that the leader holds.
+        var kind = style is NameStyle.Kazoo or NameStyle.CuratorSelector ? QueueKind.Exclusive : QueueKind.Latch;
+        var (line, place) = (QueueOrder.Sorted(names).FindAll(entry => entry.Kind == kind), _place);
         var own = line.FindIndex(entry => place?.Owns(entry.Name) == true);
         return new(line.Count, own, own < 0 ? null : line[own].Name);
     }
@@ -47,6 +50,7 @@ internal sealed class Candidacy(ZooKeeperClient client, string path)
 
         // If this fails, the next look still shows the znode. The place also deletes it, once the work has ended.
         _ = client.DeleteAsync($"{path}/{name}");
+        client.Flush();
     });
 
     private sealed record Term(LockHandle Leadership, SessionHold Work);

@@ -54,7 +54,10 @@ public sealed class KilledServerTests
         foreach (var isCarriedOut in (bool[])[false, true])
         {
             var wire = new FaultyWire();
-            var client = await ZooKeeperClient.ConnectAsync(wire.For(servers.Addresses));
+
+            // Otherwise each create would wait for its parent's ACL, and not reach the suspended server.
+            var options = wire.For(servers.Addresses) with { DefaultAcl = AclEntry.Open };
+            var client = await ZooKeeperClient.ConnectAsync(options);
             var server = isCarriedOut
                 ? await KillWhenCarriedOutAsync(servers, wire, client, witness)
                 : await KillUnreadAsync(servers, wire, client);

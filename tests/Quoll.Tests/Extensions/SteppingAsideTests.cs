@@ -36,7 +36,7 @@ public sealed class SteppingAsideTests
         var way = new GivingWay(_clock);
         Lineup[] looks = [LeadsBeforeStandby, LeadsBeforeStandby, new(1, 0), new(1, 0), LeadsBeforeStandby];
 
-        Assert.DoesNotContain(looks, way.MustLeave);
+        Assert.DoesNotContain(looks, line => way.MustLeave(line, HostHealth.Unhealthy));
     }
 
     [Fact]
@@ -50,9 +50,13 @@ public sealed class SteppingAsideTests
         Assert.DoesNotContain(true, Looks(way));
         _clock.Advance(TimeSpan.FromMinutes(2));
 
-        Assert.True(way.MustLeave(LeadsBeforeStandby));
+        Assert.True(way.MustLeave(LeadsBeforeStandby, HostHealth.Unhealthy));
     }
 
-    private static bool[] Looks(GivingWay way) =>
-        [.. Enumerable.Range(0, 4).Select(_ => way.MustLeave(LeadsBeforeStandby))];
+    [Fact]
+    public void A_leader_that_is_starting_stays() =>
+        Assert.DoesNotContain(true, Looks(new GivingWay(_clock), HostHealth.Starting));
+
+    private static bool[] Looks(GivingWay way, HostHealth health = HostHealth.Unhealthy) =>
+        [.. Enumerable.Range(0, 4).Select(_ => way.MustLeave(LeadsBeforeStandby, health))];
 }
