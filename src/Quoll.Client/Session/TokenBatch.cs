@@ -11,9 +11,9 @@ internal sealed class TokenBatch
 
     private static readonly ThreadGroup Threads =
         new("Quoll callbacks", limit: 64, () => ClockThread.Instance.IsRunning)
-    {
-        Schedule = OwnThread.PostFirst,
-    };
+        {
+            Schedule = OwnThread.PostFirst,
+        };
 
     [ThreadStatic]
     private static bool _isCallbackThread;
