@@ -49,8 +49,7 @@ internal sealed class Candidacy(ZooKeeperClient client, string path, NameStyle s
         }
 
         // If this fails, the next look still shows the znode. The place also deletes it, once the work has ended.
-        _ = client.DeleteAsync($"{path}/{name}");
-        client.Flush();
+        client.WriteWithoutPool($"{path}/{name}", data: null);
     });
 
     private sealed record Term(LockHandle Leadership, SessionHold Work);
