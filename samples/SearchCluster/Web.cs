@@ -35,7 +35,7 @@ internal static class Web
             .AddTimeout(eachTry));
         http.AddServiceDiscovery();
 
-        // DNS resolves a name that has no instance for a moment, and may be slow to fail.
+        // DNS resolves a name until its first instance appears, and may be slow to fail.
         http.UseSocketsHttpHandler((handler, _) => handler.ConnectTimeout = TimeSpan.FromSeconds(1));
     }
 

@@ -8,7 +8,7 @@ internal enum HostHealth
     Unhealthy,
 }
 
-/// <summary>What became of the health checks in one round.</summary>
+/// <summary>The result of the health checks in one round.</summary>
 internal enum RoundResult
 {
     Passed,

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 namespace Quoll.ServiceDiscovery;
 
 /// <summary>Refuses a call for a name of this host that it does not serve now, before the program sees it.</summary>
-internal sealed class NameGuard(IEnumerable<Listing> listings, ServicePresence presence) : IStartupFilter
+internal sealed class CallRefusals(IEnumerable<Listing> listings, ServicePresence presence) : IStartupFilter
 {
     private readonly ILookup<string, Listing> _listings = listings.ToLookup(each => each.Name);
 
