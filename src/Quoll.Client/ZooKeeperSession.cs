@@ -138,6 +138,7 @@ public sealed class ZooKeeperSession
     {
         if (_hasLapsed || LeaseRemaining > TimeSpan.Zero)
             return;
+        TokenBatch lapse;
         lock (_gate)
         {
             // An answer may have renewed the lease meanwhile, or another thread has begun.
@@ -145,11 +146,14 @@ public sealed class ZooKeeperSession
                 return;
             SessionHold[] holds = [.. _holds];
             _holds.Clear();
-            _lapse = new TokenBatch(Callbacks, [_lease, .. holds.Select(hold => hold.Source)], Margin);
+            _lapse = lapse = new TokenBatch(Callbacks, [_lease, .. holds.Select(hold => hold.Source)], Margin);
             foreach (var hold in holds)
-                hold.Lapse = _lapse;
+                hold.Lapse = lapse;
             _hasLapsed = true;
         }
+
+        // Outside the lock: with a test's clock, callbacks run here, and may wait for a thread that ends a hold.
+        lapse.Begin();
     }
 
     /// <summary>Marks the session as ended; <see cref="NotifyEndedAsync"/> fires the tokens.</summary>
@@ -185,7 +189,7 @@ public sealed class ZooKeeperSession
     {
         if (waited.Exception is not null)
             _lapse!.FireRestAtOnce();
-        _ = new TokenBatch(Callbacks, [_ended], Margin);
+        new TokenBatch(Callbacks, [_ended], Margin).Begin();
     }
 
     private void CountOn()

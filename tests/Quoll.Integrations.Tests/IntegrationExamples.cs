@@ -72,9 +72,12 @@ public sealed class DiscoveryExample : Example
         _request ??= _clients.CreateClient("orders").GetStringAsync("/");
         if (!_request.IsCompleted)
             return false;
-        var port = await _request;
+        var request = _request;
         _request = null;
-        return port == $"{_port}" && await HasZnodeBelowAsync("/services/orders");
+
+        // After the deletion of all znodes, the caller may not have learned of the new instances yet.
+        return request.Exception?.InnerException is not HttpRequestException
+            && await request == $"{_port}" && await HasZnodeBelowAsync("/services/orders");
     }
 
     /// <summary>Answers each request with the port that it was meant for, without a connection.</summary>

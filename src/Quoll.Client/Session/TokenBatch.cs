@@ -21,12 +21,12 @@ internal sealed class TokenBatch
     private readonly Callbacks _callbacks;
     private readonly CancellationTokenSource[] _sources;
     private readonly TaskCompletionSource _finished = new();
-    private readonly ITimer? _deadline;
+    private readonly TimeSpan _patience;
+    private ITimer? _deadline;
     private volatile bool _areCancelled;
     private int _taken;
     private int _done;
 
-    /// <summary>Begins to fire the tokens. With <see cref="CallbackPlace.OwnThreads"/>, it does not block.</summary>
     /// <param name="callbacks">Runs the callbacks.</param>
     /// <param name="sources">The tokens, in their order.</param>
     /// <param name="margin">
@@ -36,17 +36,10 @@ internal sealed class TokenBatch
     public TokenBatch(Callbacks callbacks, CancellationTokenSource[] sources, TimeSpan margin)
     {
         (_callbacks, _sources) = (callbacks, sources);
-        if (callbacks.Place != CallbackPlace.OwnThreads)
-        {
-            FireRestAtOnce();
-            _areCancelled = true;
-            return;
-        }
-
-        var patience = margin * 0.75 > MinPatience ? margin * 0.75 : MinPatience;
-        _deadline = ClockThread.Instance.CreateTimer(_ => FireRestAtOnce(), null, patience, Timeout.InfiniteTimeSpan);
-        Threads.Run(FireNext);
+        _patience = margin * 0.75 > MinPatience ? margin * 0.75 : MinPatience;
     }
+
+    public bool HasOwnThreads => _callbacks.Place == CallbackPlace.OwnThreads;
 
     /// <summary>True on a thread that runs the callbacks of a batch.</summary>
     public static bool IsCallbackThread => _isCallbackThread;
@@ -57,11 +50,28 @@ internal sealed class TokenBatch
     /// <summary>Lets a thread stand by, so that the first token does not wait for the start of one.</summary>
     public static void Prepare() => Threads.KeepOne();
 
+    /// <summary>Begins to fire the tokens. Callbacks may run within the call, unless it has its own threads.</summary>
+    public void Begin()
+    {
+        if (!HasOwnThreads)
+        {
+            FireRestAtOnce();
+            return;
+        }
+
+        _deadline = ClockThread.Instance.CreateTimer(_ => FireRestAtOnce(), null, _patience, Timeout.InfiniteTimeSpan);
+        Threads.Run(FireNext);
+    }
+
     /// <summary>Returns when all tokens are cancelled. Their callbacks may still run.</summary>
     public void Wait()
     {
         if (_areCancelled)
             return;
+
+        // The thread that has begun may be in a callback, and that may be this caller.
+        if (!HasOwnThreads)
+            FireRestAtOnce();
         SpinWait.SpinUntil(AreCancelled);
         _areCancelled = true;
     }
