@@ -116,3 +116,40 @@ tests:
         exp_samples:
           - { labels: '{alertname="JobFailed"}', value: 1 }
       - { expr: count(ALERTS), eval_time: 170m, exp_samples: [] }
+  - name: A leader hands over, its successor hangs beside a standby, and then all instances are gone
+    interval: 1m
+    input_series:
+      - series: zookeeper_election_leader{zookeeper_path="/e",instance="a"}
+        values: 1x4 stale 0x14 stale
+      - series: zookeeper_election_leader{zookeeper_path="/e",instance="b"}
+        values: 0x5 1x4 stale
+      - series: zookeeper_service_serving{zookeeper_path="/services/master",instance="a"}
+        values: 1x4 stale
+      - series: zookeeper_service_serving{zookeeper_path="/services/master",instance="b"}
+        values: _x6 1x4 stale
+    promql_expr_test:
+      - { expr: 'count_over_time(ALERTS{alertstate="firing"}[10m])', eval_time: 10m, exp_samples: [] }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - { labels: '{alertname="ElectionHasNoLeader"}', value: 1 }
+          - { labels: '{alertname="ServiceHasNoInstance"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 60m
+        exp_samples:
+          - { labels: '{alertname="ServiceHasNoInstance"}', value: 1 }
+  - name: Instances are away in turn, and one refuses its settings after it has loaded them
+    interval: 1m
+    input_series:
+      - series: zookeeper_service_serving{zookeeper_path="/services/part1",instance="a"}
+        values: 0x4 1x15
+      - series: zookeeper_service_serving{zookeeper_path="/services/part1",instance="b"}
+        values: 1x4 0x15
+      - series: zookeeper_configuration_refused{zookeeper_path="/config",instance="a"}
+        values: 1 0x9 1x9
+    promql_expr_test:
+      - { expr: 'count_over_time(ALERTS{alertstate="firing"}[10m])', eval_time: 10m, exp_samples: [] }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - { labels: '{alertname="SettingsAreRefused"}', value: 1 }

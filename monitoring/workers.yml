@@ -1,5 +1,5 @@
-# Alerts for .NET programs with workers or jobs. Prometheus needs the meter Quoll.Client of all their instances, under
-# the names that OpenTelemetry gives it, such as zookeeper_queue_oldest_age_seconds.
+# Alerts for .NET programs that use Quoll's packages. Prometheus needs the meter Quoll.Client of all their instances,
+# under the names that OpenTelemetry gives it, such as zookeeper_queue_oldest_age_seconds.
 # A path has no chroot here. If two services use the same path, add a label that tells them apart to each "by".
 groups:
   - name: quoll-workers
@@ -78,3 +78,22 @@ groups:
               == last_over_time(zookeeper_job_run_duration_seconds_sum[1d] offset 1h))
         annotations:
           summary: "A run of {{ $labels.zookeeper_path }} has failed or was interrupted within the last hour."
+      - alert: ServiceHasNoInstance
+        # This also ends a day after the last instance has gone. Only instances in .NET count.
+        expr: >-
+          count by (zookeeper_path) (last_over_time(zookeeper_service_serving[1d]))
+          unless max by (zookeeper_path) (zookeeper_service_serving) > 0
+        for: 2m
+        annotations:
+          summary: "No instance of {{ $labels.zookeeper_path }} serves."
+      - alert: ElectionHasNoLeader
+        # A hung leader reports nothing. Exclude an election that another library's candidate can win.
+        expr: max by (zookeeper_path) (zookeeper_election_leader) == 0
+        for: 2m
+        annotations:
+          summary: "{{ $labels.zookeeper_path }} has candidates, but no leader that answers."
+      - alert: SettingsAreRefused
+        expr: count by (zookeeper_path) (zookeeper_configuration_refused > 0)
+        for: 2m
+        annotations:
+          summary: "{{ $value }} instances do not use the settings below {{ $labels.zookeeper_path }}. Read their logs."

@@ -51,7 +51,7 @@ internal sealed class Demonstration(string address, string directory)
         Console.WriteLine("Starting three copies, each with a server inside.");
         Array.ForEach(Ids, Start);
         var first = await ShowInvoicesAsync(stop);
-        Console.WriteLine($"Killing copy {first}. Its leadership ends with its session, after about 4 seconds.");
+        Console.WriteLine($"Killing copy {first}. Its leadership ends with its session, after about 5 seconds.");
         Kill(first);
         Console.WriteLine($"Copy {await ShowInvoicesAsync(stop)} has taken over the job.");
     }
@@ -80,7 +80,7 @@ internal sealed class Demonstration(string address, string directory)
             .. Path.GetFileName(Environment.ProcessPath) == "dotnet" ? Environment.GetCommandLineArgs()[..1] : [],
             $"--Quoll:dataDir={data}", $"--Quoll:clientPortAddress={address}", $"--Quoll:clientPort={2190 + id}",
             .. Ids.Select(each => $"--Quoll:server.{each}={address}:{2193 + each}:{2196 + each}"),
-            "--ZooKeeper:SessionTimeout=00:00:04", "--Logging:LogLevel:Default=Error", "--environment=Production",
+            "--ZooKeeper:SessionTimeout=00:00:05", "--Logging:LogLevel:Default=Error", "--environment=Production",
             "--urls=http://127.0.0.1:0", $"--contentRoot={AppContext.BaseDirectory}",
         ];
         var copy = _copies[id] =

@@ -18,11 +18,16 @@ internal sealed class Master(SampleRun run) : ILeaderService
     {
         var builder = Web.CreateBuilder(run);
         builder.Services.AddSingleton(run).AddZooKeeperLeaderService<Master>("master", "/search/masters");
-        builder.Services.AddCaller(eachTry: PartTimeout / 3, total: PartTimeout);
-        var app = builder.Build();
+        builder.Services.AddCaller(eachTry: PartTimeout / 4, total: PartTimeout);
+        await using var app = builder.BuildServer();
         app.MapGet("/search", (string q, HttpClient http, CancellationToken aborted) =>
             SearchAsync(run.Arguments[0], q, http, aborted));
-        await app.RunAsync(run.Stop);
+        await app.StartAsync(run.Stop);
+
+        // One query of its own lets a standby compile its code and learn the parts' addresses before a takeover.
+        var own = new UriBuilder(app.Urls.First()) { Host = "127.0.0.1" }.Uri;
+        await app.Services.GetRequiredService<HttpClient>().TryGetAsync<Answer>($"{own}search?q=quorum", run.Stop);
+        await app.WaitForShutdownAsync(run.Stop);
     }
 
     // The master has nothing else to do: the library publishes its address while this method runs.

@@ -1,18 +1,16 @@
 using System.Text.Json;
-using Microsoft.Extensions.Http.Resilience;
-using Polly;
 using Polly.Timeout;
 
 namespace Quoll.Samples.SearchCluster;
 
-/// <summary>What the three roles share: a web server on loopback, and calls with retries.</summary>
+/// <summary>What the three roles share: a web server, its health, and calls with retries.</summary>
 internal static class Web
 {
     public static WebApplicationBuilder CreateBuilder(SampleRun run, string port = "0")
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders().AddSimpleConsole().AddFilter(_ => false).AddFilter("Quoll", LogLevel.Warning);
-        builder.WebHost.UseUrls($"http://127.0.0.1:{port}");
+        builder.WebHost.UseUrls(builder.Configuration["Urls"] ?? $"http://127.0.0.1:{port}");
 
         // Variables such as ZooKeeper__Tls add the settings for a secure ensemble.
         builder.Services.AddZooKeeper(builder.Configuration.GetSection("ZooKeeper")).AddZooKeeper(settings =>
@@ -20,20 +18,23 @@ internal static class Web
         return builder;
     }
 
-    /// <summary>Adds an HTTP client that calls services by name. Each retry goes to the next instance.</summary>
+    /// <summary>Builds a master or an index server, which steps aside while its health check fails.</summary>
+    public static WebApplication BuildServer(this WebApplicationBuilder builder)
+    {
+        var faults = new Faults();
+        builder.Services.AddHealthChecks().AddCheck("faults", faults, tags: ["ready"]).StepAsideWhenUnhealthy();
+        var app = builder.Build();
+        faults.Map(app);
+        app.MapHealthChecks("/health", new() { Predicate = check => check.Tags.Contains("ready") });
+        app.MapHealthChecks("/alive", new() { Predicate = _ => false });
+        return app;
+    }
+
+    /// <summary>Adds an HTTP client that calls services by name.</summary>
     public static void AddCaller(this IServiceCollection services, TimeSpan eachTry, TimeSpan total)
     {
         var http = services.AddZooKeeperServiceDiscovery().AddHttpClient("");
-        http.AddResilienceHandler("retries", pipeline => pipeline
-            .AddTimeout(total)
-            .AddRetry(new HttpRetryStrategyOptions
-            {
-                MaxRetryAttempts = int.MaxValue,
-                Delay = TimeSpan.FromMilliseconds(10),
-                MaxDelay = TimeSpan.FromMilliseconds(250),
-            })
-            .AddTimeout(eachTry));
-        http.AddServiceDiscovery();
+        http.AddFailover(eachTry, total);
 
         // DNS resolves a name until its first instance appears, and may be slow to fail.
         http.UseSocketsHttpHandler((handler, _) => handler.ConnectTimeout = TimeSpan.FromSeconds(1));

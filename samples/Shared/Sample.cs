@@ -27,7 +27,7 @@ public sealed class Sample(string description, Func<SampleRun, Task> demonstrati
     private readonly Option<double> _timeout = new("--session-timeout")
     {
         Description = "The session timeout in seconds: how long a process may be silent before the servers consider it dead.",
-        DefaultValueFactory = _ => 4,
+        DefaultValueFactory = _ => 5,
         Recursive = true,
     };
 

@@ -17,7 +17,7 @@ internal static class HostInstance
         // An instance has one address. If the host listens on several, a loopback address is the last choice.
         var bound = (server?.Features.Get<IServerAddressesFeature>()?.Addresses ?? []).Select(BindingAddress.Parse)
             .Where(address => !address.IsUnixPipe && !address.IsNamedPipe)
-            .GroupBy(address => address.Host is "0.0.0.0" or "[::]" or "*" or "+" ? MachineAddress() : address.Host.Trim('[', ']'))
+            .GroupBy(address => Reachable(address.Host, MachineAddresses()))
             .MinBy(host => host.Key == "localhost" || (IPAddress.TryParse(host.Key, out var address) && IPAddress.IsLoopback(address)));
         var instance = new ServiceInstance
         {
@@ -32,13 +32,23 @@ internal static class HostInstance
         return hasPort && Uri.CheckHostName(instance.Address) != UriHostNameType.Unknown ? instance : null;
     }
 
+    /// <summary>Replaces a wildcard by the first of the machine's addresses on which it listens.</summary>
+    internal static string Reachable(string host, IEnumerable<IPAddress> own) => host switch
+    {
+        "0.0.0.0" => $"{own.FirstOrDefault(IsV4, IPAddress.Loopback)}",
+        "[::]" or "*" or "+" => own.FirstOrDefault()?.ToString() ?? "localhost",
+        _ => host.Trim('[', ']'),
+    };
+
     // Not the machine's name: other containers often cannot resolve it.
-    private static string MachineAddress() =>
-        (from network in NetworkInterface.GetAllNetworkInterfaces()
-         where network.OperationalStatus != OperationalStatus.Down
-         let properties = network.GetIPProperties()
-         from address in properties.UnicastAddresses.Select(unicast => unicast.Address)
-         where !address.IsIPv6LinkLocal
-         orderby IPAddress.IsLoopback(address), properties.GatewayAddresses.Count == 0, address.AddressFamily != AddressFamily.InterNetwork
-         select address.ToString()).FirstOrDefault("localhost");
+    private static IEnumerable<IPAddress> MachineAddresses() =>
+        from network in NetworkInterface.GetAllNetworkInterfaces()
+        where network.OperationalStatus != OperationalStatus.Down
+        let properties = network.GetIPProperties()
+        from address in properties.UnicastAddresses.Select(unicast => unicast.Address)
+        where !address.IsIPv6LinkLocal
+        orderby IPAddress.IsLoopback(address), properties.GatewayAddresses.Count == 0, !IsV4(address)
+        select address;
+
+    private static bool IsV4(IPAddress address) => address.AddressFamily == AddressFamily.InterNetwork;
 }

@@ -9,7 +9,8 @@ public sealed class ZooKeeperDiscoveryOptions
 
     /// <summary>
     /// How long a host waits for its callers to learn that it has left service, before it stops or
-    /// <see cref="ServicePresence.LeaveAsync"/> returns. One second by default, and at most an hour.
+    /// <see cref="ServicePresence.LeaveAsync"/> returns. One second by default, and at most an hour. At a stop, this
+    /// time counts against the host's <c>ShutdownTimeout</c>, within which open requests must also end.
     /// </summary>
     public TimeSpan LeaveDelay
     {

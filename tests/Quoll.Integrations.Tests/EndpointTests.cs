@@ -218,18 +218,18 @@ public sealed class EndpointTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("""{"metadata":{"instance_status":"OUT_OF_SERVICE"}}""", false)]
-    [InlineData("""{"metadata":{"instance_status":"DOWN"}}""", false)]
-    [InlineData("""{"metadata":{"instance_status":"up"}}""", true)]
-    [InlineData("""{"metadata":{"instance_status":null}}""", true)]
-    [InlineData("""{"metadata":{"instance_status":"\ud800"}}""", false)]
-    [InlineData("""{"metadata":[]}""", true)]
-    [InlineData("7", true)]
-    public async Task An_instance_of_Spring_gets_requests_unless_its_status_is_not_up(string payload, bool isCalled)
+    [InlineData("""{"metadata":{"instance_status":"OUT_OF_SERVICE"}}""", "none://no-instance.invalid/")]
+    [InlineData("""{"metadata":{"instance_status":"DOWN"}}""", "none://no-instance.invalid/")]
+    [InlineData("""{"metadata":{"instance_status":"up"}}""", "http://a:81/")]
+    [InlineData("""{"metadata":{"instance_status":null}}""", "http://a:81/")]
+    [InlineData("""{"metadata":{"instance_status":"\ud800"}}""", "shop:80")]
+    [InlineData("""{"metadata":[]}""", "http://a:81/")]
+    [InlineData("7", "http://a:81/")]
+    public async Task An_instance_of_Spring_gets_requests_unless_its_status_is_not_up(string payload, string found)
     {
         await _client.PutAsync(
             "/services/shop/1", $$"""{"name":"shop","id":"1","address":"a","port":81,"payload":{{payload}} }""");
-        Assert.Equal(isCalled ? "http://a:81/" : "shop:80", Describe(await ResolveAsync("http://shop")));
+        Assert.Equal(found, Describe(await ResolveAsync("http://shop")));
     }
 
     [Fact]
@@ -240,6 +240,19 @@ public sealed class EndpointTests : IAsyncLifetime
         var instance = HostInstance.Describe("orders", _app.Services.GetRequiredService<IServer>(), adjust: null)!;
         Assert.Equal((80, 443), (instance.Port, instance.SslPort));
         Assert.DoesNotContain(IPAddress.Parse(instance.Address!), new[] { IPAddress.Any, IPAddress.IPv6Any });
+    }
+
+    [Theory]
+    [InlineData("0.0.0.0", "127.0.0.1")]
+    [InlineData("[::]", "fd00::7")]
+    public void A_host_registers_an_address_of_its_listeners_family(string listener, string registered) =>
+        Assert.Equal(registered, HostInstance.Reachable(listener, [IPAddress.Parse("fd00::7"), IPAddress.Loopback]));
+
+    [Fact]
+    public async Task A_name_whose_only_instance_is_away_does_not_go_to_DNS_in_a_new_caller()
+    {
+        await Registry.RegisterAsync(new() { Name = "billing", Address = "a", Port = 81, IsEnabled = false });
+        Assert.Equal($"{RegisteredEndpoints.NoInstance}", Describe(await ResolveAsync("http://billing")));
     }
 
     [Fact]

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Quoll.Client;
 using Quoll.Extensions;
 using Quoll.Recipes;
+using Quoll.Samples.SearchCluster;
 using Quoll.ServiceDiscovery;
 using Quoll.Testing;
 
@@ -23,7 +24,7 @@ public abstract class WebHosts : IAsyncLifetime
     /// <summary>Resolves names, and makes one attempt.</summary>
     protected HttpClient Once => _caller.GetRequiredService<IHttpClientFactory>().CreateClient("once");
 
-    /// <summary>Has the README's recipe.</summary>
+    /// <summary>Has the manual's recipe.</summary>
     protected HttpClient Patient => _caller.GetRequiredService<IHttpClientFactory>().CreateClient("patient");
 
     protected TestEnsemble Zk => _zk;

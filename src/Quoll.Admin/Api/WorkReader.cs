@@ -7,13 +7,14 @@ using Quoll.Core;
 using Quoll.Jobs;
 using Quoll.Protocol;
 using Quoll.Recipes;
+using Quoll.Recipes.Discovery;
 using Quoll.Recipes.Partitioning;
 using Quoll.Recipes.Queues;
 using Quoll.Server.Status;
 
 namespace Quoll.Admin.Api;
 
-/// <summary>Reports jobs, queues and partition groups. The code of their commands decides the alerts.</summary>
+/// <summary>Reports jobs, queues, partition groups and services. Their commands' code decides the alerts.</summary>
 internal sealed class WorkReader(ZnodeReader znodes, TreeQuestions tree)
 {
     /// <summary><see cref="TreeReads"/> reserves the memory of each list, or refuses it.</summary>
@@ -32,7 +33,7 @@ internal sealed class WorkReader(ZnodeReader znodes, TreeQuestions tree)
             try
             {
                 var answer = await ReadAsync(work, asked);
-                all.Add(answer with { Runs = null, Items = null, Untried = null, Members = null });
+                all.Add(answer with { Runs = null, Items = null, Untried = null, Members = null, Instances = null });
             }
             catch (ApiException e) when (e.Code is "no-auth" or "no-node")
             {
@@ -85,7 +86,7 @@ internal sealed class WorkReader(ZnodeReader znodes, TreeQuestions tree)
     }
 
     private static ApiException NoWork(string path) => new(
-        StatusCodes.Status404NotFound, "no-node", $"There is no job, queue or partition group at {path}.");
+        StatusCodes.Status404NotFound, "no-node", $"There is no job, queue, partition group or service at {path}.");
 
     private static WorkAnswer AnswerOf(FoundWork work, IEnumerable<(string Name, string Text)> reasons) =>
         new(work.Path, work.Kind, [.. reasons.Select(reason => new AlertAnswer(reason.Name, reason.Text))]);
@@ -151,11 +152,21 @@ internal sealed class WorkReader(ZnodeReader znodes, TreeQuestions tree)
         PartitionRanges.Write(report?.Failing ?? []), PartitionRanges.Write(report?.Stuck ?? []),
         report is { Failing.Count: > 0 } ? report.Error : null);
 
+    private static WorkAnswer Describe(FoundWork work, ServiceStatus status) => AnswerOf(work, status.Reasons) with
+    {
+        Service = new(status.Instances.Count, status.Tally),
+        Instances = [.. status.Instances.Select(Describe)],
+    };
+
+    private static InstanceAnswer Describe(ListedInstance listed) =>
+        new(listed.Instance.Id, listed.State, listed.Address, listed.Session);
+
     private Task<WorkAnswer> ReadAsync(FoundWork work, ApiRequest asked) =>
         ReadAsync(asked, async reads => work.Kind switch
         {
             WorkSigns.Job => Describe(work, await JobState.ReadAsync(reads, work.Path)),
             WorkSigns.Queue => Describe(work, await QueueStatus.ReadAsync(reads, work.Path, AllNames)),
+            WorkSigns.Service => Describe(work, await ServiceStatus.ReadAsync(reads, work.Path)),
             _ => Describe(work, await PartitionStatus.ReadAsync(reads, work.Path)),
         });
 

@@ -4,16 +4,20 @@ using Quoll.Server.Status;
 
 namespace Quoll.Admin.Api;
 
-/// <summary>Recognizes jobs, queues and partition groups by their persistent znodes. Runs on the peer's turn.</summary>
+/// <summary>Recognizes jobs, queues, partition groups and services by their znodes. Runs on the peer's turn.</summary>
 internal static class WorkSigns
 {
-    public const string Job = "job", Queue = "queue", Partitions = "partitions";
+    public const string Job = "job", Queue = "queue", Partitions = "partitions", Service = "service";
+
+    private const int ChildrenTried = 3, MaxInstanceBytes = 16 * 1024;
 
     /// <summary>The kind of work at a znode that the caller may list; null if there is none.</summary>
     public static string? KindAt(DataTree tree, int node, NameGuard guard)
     {
-        if (node == DataTree.Root || tree.ChildCountOf(node) == 0)
+        if (node == DataTree.Root)
             return null;
+        if (tree.ChildCountOf(node) == 0)
+            return HadInstances(tree, node) ? Service : null;
         if (IsQueue(tree, node))
             return Queue;
 
@@ -24,10 +28,13 @@ internal static class WorkSigns
             return Job;
         }
 
-        return tree.Child(node, "assignment"u8) is > 0 and var assignment
-            && (guard.MayList(assignment) ? IsAssignment(tree.DataOf(assignment)) : tree.Child(node, "members"u8) > 0)
-            ? Partitions
-            : null;
+        if (tree.Child(node, "assignment"u8) is > 0 and var assignment
+            && (guard.MayList(assignment) ? IsAssignment(tree.DataOf(assignment)) : tree.Child(node, "members"u8) > 0))
+        {
+            return Partitions;
+        }
+
+        return HasInstance(tree, node, guard) ? Service : null;
     }
 
     /// <summary>The same for lists, in which dead letters belong to their queue.</summary>
@@ -43,6 +50,25 @@ internal static class WorkSigns
 
     private static bool IsQueue(DataTree tree, int node) =>
         tree.Child(node, "entries"u8) > 0 && tree.Child(node, "taken"u8) > 0;
+
+    private static bool HasInstance(DataTree tree, int node, NameGuard guard)
+    {
+        var child = tree.FirstChildOf(node);
+        for (var tried = 0; child != 0 && tried < ChildrenTried; tried++, child = tree[child].NextSibling)
+        {
+            if (guard.MayList(child) && IsInstance(tree.DataOf(child)))
+                return true;
+        }
+
+        return false;
+    }
+
+    // Without an instance, only its place shows a service.
+    private static bool HadInstances(DataTree tree, int node) =>
+        tree.NameOf(tree[node].Parent).SequenceEqual("services"u8) && tree.StatOf(node).Cversion > 0;
+
+    private static bool IsInstance(ReadOnlySpan<byte> data) =>
+        data is [(byte)'{', ..] && data.Length <= MaxInstanceBytes && data.IndexOf("\"serviceType\""u8) >= 0;
 
     private static bool IsRecord(ReadOnlySpan<byte> data) => data.IndexOf("\"quoll-job/"u8) >= 0;
 

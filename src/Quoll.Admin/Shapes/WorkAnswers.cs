@@ -3,15 +3,17 @@ using System.Text.Json.Serialization;
 
 namespace Quoll.Admin.Shapes;
 
-/// <summary>The path of a scheduled job, a work queue or a partition group.</summary>
-internal sealed record FoundWork(string Path, [property: AllowedValues("job", "queue", "partitions")] string Kind);
+/// <summary>The path of a scheduled job, a work queue, a partition group or a service.</summary>
+internal sealed record FoundWork(
+    string Path, [property: AllowedValues("job", "queue", "partitions", "service")] string Kind);
 
 /// <summary><paramref name="Withheld"/> counts the znodes that the caller may not read.</summary>
 internal sealed record WorkListAnswer(bool More, int Withheld, IReadOnlyList<WorkAnswer> Work);
 
-/// <summary>A job, a queue or a partition group. A list of them omits their runs, items and members.</summary>
+/// <summary>A job, queue, partition group or service. A list omits their runs, items, members and instances.</summary>
 internal sealed record WorkAnswer(
-    string Path, [property: AllowedValues("job", "queue", "partitions")] string Kind, IReadOnlyList<AlertAnswer> Alerts)
+    string Path, [property: AllowedValues("job", "queue", "partitions", "service")] string Kind,
+    IReadOnlyList<AlertAnswer> Alerts)
 {
     /// <summary>Null also if the job's record is damaged.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -42,6 +44,12 @@ internal sealed record WorkAnswer(
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<PartitionMemberAnswer>? Members { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ServiceAnswer? Service { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<InstanceAnswer>? Instances { get; init; }
 }
 
 internal sealed record AlertAnswer(string Name, string Text);
@@ -83,6 +91,12 @@ internal sealed record PartitionsAnswer(
 /// <summary><paramref name="Error"/> is that of the member's first failing partition.</summary>
 internal sealed record PartitionMemberAnswer(
     string Id, string Session, int Count, string Partitions, string Failing, string Stuck, string? Error);
+
+/// <summary><paramref name="States"/> counts the instances, as in <c>2 serving, 1 away</c>.</summary>
+internal sealed record ServiceAnswer(int Count, string States);
+
+internal sealed record InstanceAnswer(
+    string Id, [property: AllowedValues("serving", "unhealthy", "away")] string State, string Address, string? Session);
 
 internal sealed record QueueBody(
     [property: AllowedValues("retry", "retry-dead", "drop", "add", "pause", "resume")] string? Action, string? Item,

@@ -16,7 +16,7 @@ internal static class CommandGroups
         ("Operate servers", "init sessions health reload leader balance config reconfig replace rejoin bench"),
         ("Backups and files", "backup restore undelete history export import log snapshot purge toolkit"),
         ("Scripts", "lock elect cron completion"),
-        ("Workers", "queue partitions"),
+        ("Workers", "queue partitions services"),
         ("The prompt", "pwd connect close redo printwatches removewatches version help quit"),
     ];
 

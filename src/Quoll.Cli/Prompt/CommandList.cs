@@ -16,5 +16,6 @@ internal static class CommandList
         EditCommand.Create(shell), MoveAclCommand.Create(shell), BenchCommand.Create(shell),
         UsageCommand.Create(shell), LocksCommand.Create(shell), ChangesCommand.Create(shell),
         new CronCommand(shell).Create(), new QueueCommand(shell).Create(), PartitionsCommand.Create(shell),
+        ServicesCommand.Create(shell),
     ];
 }

@@ -1,6 +1,6 @@
 namespace Quoll.Cli;
 
-/// <summary>The output that <c>queue</c> and <c>partitions</c> share.</summary>
+/// <summary>The output that <c>queue</c>, <c>partitions</c> and <c>services</c> share.</summary>
 internal static class WorkerText
 {
     /// <summary>Programs choose their ids and errors. A line break in one must not begin a row of its own.</summary>

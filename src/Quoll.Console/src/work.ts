@@ -1,17 +1,20 @@
 import type { Alert, Job, JobRun, Queue, Work } from './answers';
 import { clock, count, exact, plural, time } from './words';
 
-// What the page says about jobs, queues and partition groups. The server decides their alerts.
+// What the page says about jobs, queues, partition groups and services. The server decides their alerts.
 
 export const KINDS = {
   job: { title: 'Scheduled jobs', noun: 'job', well: 'The job runs on its schedule' },
   queue: { title: 'Work queues', noun: 'queue', well: 'The queue has no alert' },
   partitions: { title: 'Partition groups', noun: 'partition group', well: 'The partition group has no alert' },
+  service: { title: 'Services', noun: 'service', well: 'The service has an instance that serves' },
 };
 
 const WORDS: Record<string, string> = {
   noCopies: 'no instance',
   noMembers: 'no members',
+  noInstances: 'no instance',
+  noneServes: 'none serves',
   dead: 'dead letters',
   numbers: 'few sequence numbers',
 };
@@ -89,14 +92,14 @@ const itemsOf = ({ inWork, delayed, failing, dead, oldest }: Queue, now: number)
   (oldest ? `, longest wait ${time(now - oldest)}` : '');
 
 /** One row of the list. */
-export function rowOf({ alerts, job, queue, partitions }: Work, now: number) {
+export function rowOf({ alerts, job, queue, partitions, service }: Work, now: number) {
   const [size, more] = job
     ? [job.instances === null ? 'instances hidden' : plural(job.instances, 'instance'), runsOf(job, now)]
     : queue
       ? [plural(queue.count, 'item'), itemsOf(queue, now)]
       : partitions
         ? [plural(partitions.members, 'member'), plural(partitions.count, 'partition')]
-        : ['', ''];
+        : [service ? plural(service.count, 'instance') : '', service?.states ?? ''];
   return { state: alerts.map(wordOf).join(', ') || size, more, warning: job ? failuresOf(job) : queue?.isIdle && IDLE };
 }
 

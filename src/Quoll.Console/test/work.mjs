@@ -104,7 +104,7 @@ export const findWork = ({ state }) => ({ more: false, withheld: 0, work: state 
 
 export function workAt(path, mock) {
   const work = findWork(mock).work.find(one => one.path === path);
-  if (!work) throw new Refused(404, 'no-node', `There is no job, queue or partition group at ${path}.`);
+  if (!work) throw new Refused(404, 'no-node', `There is no job, queue, partition group or service at ${path}.`);
   return work;
 }
 

@@ -6,7 +6,7 @@ import { recordOf, remove, see } from './scenes.ts';
 
 const ITEM = 'entry-100-0000000003';
 const DEAD = '[aria-label="Dead letters"]';
-const WORK = '[aria-label="Jobs, queues and partition groups"]';
+const WORK = '[aria-label="Jobs, queues and services"]';
 const EMPTY = { '/attempts': '', '/entries': '', '/taken': '' };
 
 const fact = (name: string) => `.facts div:has(dt:text-is("${name}")) dd`;
@@ -94,6 +94,22 @@ const ATTENTION = {
     assert.match(await member('east'), /Stuck: 5/);
     assert.doesNotMatch(await member('west'), /Failing|Stuck/);
     assert.match(await page.innerText('.one'), /on partitions 0, 2-3 fails[^]*on partition 5 makes/);
+  },
+
+  async service() {
+    const instance = (id: string, more: object) => ({ name: 'orders', id, port: 80, serviceType: 'STATIC', ...more });
+    await create('/registry', {
+      '/orders': '',
+      '/orders/1': instance('1', { address: '<b>a</b>', enabled: false }),
+      '/orders/2': instance('2', { address: 'b', unhealthy: true }),
+    });
+    const page = await open('recipes/registry/orders');
+    await see('.one >> text=No instance serves: 1 unhealthy, 1 away.');
+    assert.match(await page.innerText('[aria-label=Instances]'), /<b>a<\/b>:80\s+away[^]*b:80\s+unhealthy/);
+    await see('.item:has-text("/registry/orders"):has-text("none serves")');
+    await create('/registry/orders/3', { '': instance('3', { address: 'c' }) });
+    await see('.one h2:has-text("The service has an instance that serves")');
+    for (const id of [1, 2, 3]) await remove(`/registry/orders/${id}`);
   },
 
   async overview() {

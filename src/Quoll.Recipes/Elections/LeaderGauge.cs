@@ -1,21 +1,13 @@
-using System.Diagnostics.Metrics;
-using System.Runtime.CompilerServices;
-using Quoll.Client;
+using Quoll.Recipes.Requests;
 
 namespace Quoll.Recipes.Elections;
 
 /// <summary>Reports a candidate in the metric <c>zookeeper.election.leader</c>.</summary>
 internal sealed class LeaderGauge : IDisposable
 {
-    /// <summary>The gauges of this process, each with its election's path.</summary>
-    private static readonly ConditionalWeakTable<LeaderGauge, string> All = [];
-    private static readonly Meter Meter = new(Telemetry.Name);
-
-    static LeaderGauge() => Meter.CreateObservableGauge(
-        "zookeeper.election.leader",
-        () => All.GroupBy(each => each.Value, each => each.Key.Term is { IsLost: false } ? 1 : 0)
-            .Select(election => new Measurement<int>(election.Max(), [new("zookeeper.path", election.Key)])),
-        description: "1 while this process leads an election, and 0 while it is a candidate.");
+    private static readonly PathGauge<LeaderGauge> All = new(
+        "zookeeper.election.leader", "1 while this process leads an election, and 0 while it is a candidate.",
+        candidate => candidate.Term is { IsLost: false });
 
     public LeaderGauge(string path) => All.Add(this, path);
 

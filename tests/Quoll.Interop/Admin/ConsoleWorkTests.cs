@@ -42,7 +42,7 @@ public sealed class ConsoleWorkTests(ConsoleCopy copy) : IAsyncLifetime
     [Fact]
     public async Task The_overview_and_a_groups_page_show_what_needs_attention()
     {
-        await PlayAsync("overview", "overview-unread", "first-choice", "group-members");
+        await PlayAsync("overview", "overview-unread", "first-choice", "group-members", "service");
         await _browser.FinishAsync();
     }
 

@@ -370,9 +370,9 @@ public sealed class WorkerCommandTests
     }
 
     // Without a log, the failures that the tests cause would go to standard error.
-    private static async Task<ZooKeeperClient> ConnectAsync(ServerProcess server) => await ZooKeeperClient.ConnectAsync(
-        new ZooKeeperClientOptions { ConnectionString = server.Address, LoggerFactory = NullLoggerFactory.Instance },
-        Token);
+    internal static async Task<ZooKeeperClient> ConnectAsync(ServerProcess server) =>
+        await ZooKeeperClient.ConnectAsync(
+            new() { ConnectionString = server.Address, LoggerFactory = NullLoggerFactory.Instance }, Token);
 
     private static string TextOf(WorkItem item) => Encoding.UTF8.GetString(item.Data.Span);
 
@@ -382,7 +382,7 @@ public sealed class WorkerCommandTests
     private static string[] Rows(CommandRun run) =>
         [.. run.Output.TrimEnd().Split('\n').Select(line => Regex.Replace(line, "  +", "|"))];
 
-    private static CommandRun Run(ServerProcess server, string line)
+    internal static CommandRun Run(ServerProcess server, string line)
     {
         var start = new ProcessStartInfo("/bin/sh", ["-c", $"quoll() {{ \"$QUOLL\" \"$@\"; }}; {line}"]);
         start.Environment["QUOLL"] = ServerCommand.QuollProgram;

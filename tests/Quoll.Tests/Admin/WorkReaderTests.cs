@@ -64,6 +64,22 @@ public sealed class WorkReaderTests : ApiScratch
         Assert.Null(work["job"]!["instances"]);
     }
 
+    [Fact]
+    public async Task A_service_is_listed_by_its_instances_and_after_the_last_one_has_gone()
+    {
+        const string Instance = """{"name":"a","id":"1","address":"h","port":80,"serviceType":"STATIC"}""";
+        await CreateAsync(Instance, "/registry/a/1", "/services/b/1");
+        await CreateAsync("", "/registry/a/note", "/services/unused");
+        await Ann.DeleteAsync("/services/b/1");
+
+        var list = (await GetAsync("find-work"))["work"]!.AsArray();
+
+        Assert.Equal(["/registry/a", "/services/b"], list.Select(work => (string?)work!["path"]));
+        Assert.Equal("1 serving", (string?)list[0]!["service"]!["states"]);
+        Assert.Equal("noInstances", (string?)list[1]!["alerts"]![0]!["name"]);
+        Assert.Equal("h:80", (string?)(await GetAsync("work/registry/a"))["instances"]![0]!["address"]);
+    }
+
     private async Task AssertRefusedAloneAsync(string reason)
     {
         await CreateAsync("", "/mail/entries", "/mail/taken");

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Text.RegularExpressions;
+using Microsoft.Extensions.Configuration;
 using Quoll.Client;
 using Quoll.Jobs;
 using Quoll.Recipes;
@@ -18,7 +19,7 @@ public sealed partial class WorkerAlertTests : LoopScene
     private readonly ConcurrentBag<string> _exported = [];
 
     [Fact]
-    public async Task The_alerts_use_only_metrics_and_labels_that_workers_and_jobs_report()
+    public async Task The_alerts_use_only_metrics_and_labels_that_programs_report()
     {
         using var listener = Listen();
         var queue = new WorkQueue(Client, $"{Measured}/queue");
@@ -32,6 +33,14 @@ public sealed partial class WorkerAlertTests : LoopScene
         }, Stop);
         _ = new PartitionGroup(Client, $"{Measured}/group", 1)
             .RunAsync("a", (_, token) => TakeAsync(100, token), Stop);
+        _ = new LeaderElection(Client, $"{Measured}/election").RunAsync((_, token) => TakeAsync(100, token), Stop);
+        await new ServiceRegistry(Client, Measured).RegisterAsync(new() { Name = "orders" }, Stop);
+        await Admin.PutAsync($"{Measured}/settings", "");
+        using var settings = (ConfigurationRoot)new ConfigurationBuilder().AddZooKeeper($"{Measured}/settings", it =>
+        {
+            it.Client.ConnectionString = Zk.ConnectionString;
+            it.Client.Adjust = client => client with { Connect = Zk.ConnectAsync };
+        }).Build();
         Telemetry.OnJobRun($"{Measured}/job", JobResult.NameOf(JobOutcome.Succeeded), TimeSpan.Zero);
 
         // The number of dead letters lags by one collection.

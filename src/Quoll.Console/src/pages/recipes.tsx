@@ -42,7 +42,8 @@ export function RecipesPage({ path, servers, isReadOnly }: { path: string; serve
     all = data?.recipes ?? [],
     work = found.data?.work ?? [];
   // The election of a failing job looks healthy, so the job stands for it.
-  const listed = all.filter(recipe => !work.some(one => one.kind === 'job' && below(one.path, 'leader') === recipe.path));
+  // A service's status has more than its recipe.
+  const listed = all.filter(recipe => !work.some(one => (one.kind === 'job' ? below(one.path, 'leader') : one.path) === recipe.path));
   // Without a path, the page chooses once, so that the pane does not change under the user's hands.
   const isKnown = (data ?? answer.error) && (found.data ?? found.error),
     first = useRef<string | undefined>(undefined);
@@ -133,7 +134,7 @@ function firstOf(recipes: Recipe[], work: Work[]) {
 
 function WorkTrouble({ answer }: { answer: Answer<WorkList> }) {
   const { data, error } = answer;
-  if (error && !data) return <p class="warn">Jobs, queues and partition groups are not listed. {error.message}</p>;
+  if (error && !data) return <p class="warn">Jobs, queues and services are not listed. {error.message}</p>;
   return (
     <>
       {(error || !data) && <Trouble answer={answer} what="the jobs and queues" />}
@@ -163,7 +164,7 @@ const Gone = ({ path, caveats }: { path: string; caveats: string[] }) => (
       <p>
         {caveats.length
           ? `This path is not in the list. ${caveats.join(' ')}`
-          : 'There is no job, queue or partition group at this path, and no session holds or waits for a lock here.'}{' '}
+          : 'There is no job, queue, partition group or service at this path, and no session holds or waits for a lock here.'}{' '}
         <a class="link" href={addressOf('changes', path)}>
           See recent changes
         </a>

@@ -8,19 +8,19 @@ import { Unlisted, useWorkList } from './list';
 const EVERY = 15_000;
 const MAX_ROWS = 5;
 
-/** The jobs, queues and partition groups that need attention, for the overview. */
+/** The jobs, queues, partition groups and services that need attention, for the overview. */
 export function WorkAttention() {
   const { data, error, at } = useWorkList(EVERY, useIsSeen()),
     troubled = byUrgency(data?.work ?? []).filter(needsAttention);
   return (
-    <section class="attention" aria-label="Jobs, queues and partition groups">
+    <section class="attention" aria-label="Jobs, queues and services">
       {error ? (
-        <p class="warn">Jobs, queues and partition groups could not be checked. {error.message}</p>
+        <p class="warn">Jobs, queues and services could not be checked. {error.message}</p>
       ) : data ? (
         <>
           <p>
             <a class="link" href={addressOf('recipes')}>
-              {workSummaryOf(data.work) || 'No job, queue or partition group was found.'}
+              {workSummaryOf(data.work) || 'No job, queue, partition group or service was found.'}
             </a>{' '}
             <span class="third">Checked at {clock(at)}.</span>
           </p>
@@ -50,7 +50,7 @@ export function WorkAttention() {
           <Unlisted list={data} />
         </>
       ) : (
-        <p class="third">Checking jobs, queues and partition groups…</p>
+        <p class="third">Checking jobs, queues and services…</p>
       )}
     </section>
   );

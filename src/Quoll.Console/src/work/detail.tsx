@@ -6,6 +6,7 @@ import type { QueueAction } from '../write/queue';
 import { JobStatus } from './job';
 import { PartitionStatus } from './partitions';
 import { QueueStatus } from './queue';
+import { ServiceStatus } from './service';
 
 export function WorkDetail({ work, act }: { work: Work; act: (action: QueueAction) => void }) {
   const { path, job, queue, partitions, deadLettersOf } = work;
@@ -37,7 +38,8 @@ export function WorkDetail({ work, act }: { work: Work; act: (action: QueueActio
       {job && <JobStatus path={path} job={job} runs={work.runs ?? []} />}
       {queue && <QueueStatus {...{ work, queue, act }} />}
       {partitions && <PartitionStatus group={partitions} members={work.members ?? []} />}
-      {!partitions && <p class="third">Times are in your browser’s time zone, unless they end in Z for UTC.</p>}
+      {work.instances && <ServiceStatus instances={work.instances} />}
+      {(job || queue) && <p class="third">Times are in your browser’s time zone, unless they end in Z for UTC.</p>}
     </>
   );
 }

@@ -22,7 +22,7 @@ export const Unlisted = ({ list: { more, withheld, work } }: { list: WorkList })
   <>
     {more && (
       <p class="warn">
-        Only {count(work.length)} jobs, queues and partition groups were checked. The search finds the others.
+        Only {count(work.length)} jobs, queues, groups and services were checked. The search finds the others.
       </p>
     )}
     {withheld > 0 && <p>Not searched for jobs and queues: {plural(withheld, 'protected znode')}.</p>}

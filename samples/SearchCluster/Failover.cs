@@ -4,9 +4,9 @@ using Polly;
 using Polly.CircuitBreaker;
 using Polly.Timeout;
 
-namespace Quoll.Integrations.Tests;
+namespace Quoll.Samples.SearchCluster;
 
-/// <summary>The callers' recipe of the README of service discovery.</summary>
+/// <summary>Repeats a call while that is safe, and avoids an instance whose calls time out.</summary>
 internal static class Failover
 {
     public static void AddFailover(this IHttpClientBuilder http, TimeSpan eachTry, TimeSpan total)
