@@ -42,7 +42,7 @@ The files and their trials, which also check each file's version:
   quoll-VERSION.oci.tar
       It contains exactly those two images, and a registry serves the right one for each processor.
   quoll-VERSION.tgz
-      Helm installs and upgrades the chart with that image, on Kubernetes' real control plane.
+      Helm installs and upgrades the chart with that image, on a Kubernetes cluster with real nodes.
   SHA256SUMS
       The checksums. Nothing is signed.
   DEPENDENCIES.md

@@ -27,8 +27,8 @@ Usage:
                       random faults on real servers, for 10 minutes each among Quoll's, among embedded ones, beside the
                       last release, beside Apache 3.9.4, and under scheduled jobs; needs root rights and micromamba
   ./test.sh platforms [image] [package] [kubernetes] [guest]
-                      the image in Podman, the package and the archive under systemd, the chart on Kubernetes' control
-                      plane, and the image in Docker under qemu; needs Debian 12, root rights and micromamba
+                      the image in Podman, the package and the archive under systemd, the chart on real Kubernetes
+                      nodes, and the image in Docker under qemu; needs Debian 12, root rights and micromamba
   ./test.sh bench [STEP...]
                       the work for a request against the last release's, and a brief run of each benchmark
   ./test.sh nightly [--minutes N] [--seed N]

@@ -79,7 +79,7 @@ backup:
   # A service account for backups and restores only, for example one with a cloud role for the bucket.
   serviceAccountName: ""
 
-# For a server, and for the backup job. Give both three times the size of the tree.
+# For a server, and for the backup job. Give both four times the size of the tree.
 resources:
   requests:
     cpu: 100m

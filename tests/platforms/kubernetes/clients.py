@@ -1,9 +1,7 @@
 """Clients that observe a release while a scenario changes it."""
 import itertools
 import re
-import select
 import socket
-import subprocess
 import threading
 import time
 from collections.abc import Iterator
@@ -14,47 +12,6 @@ from kazoo.exceptions import ConnectionLoss, SessionExpiredError, SessionMovedEr
 
 from commands import background, until
 from release import Release
-
-
-class Service:
-    """Forwards each connection to a ready pod, because there is no kube-proxy."""
-
-    def __init__(self, release: Release, port: int) -> None:
-        self._release, self._port = release, port
-        self._listener = socket.create_server(("127.0.0.1", 0))
-        self.address = f"127.0.0.1:{self._listener.getsockname()[1]}"
-        background(self._accept)
-
-    def _accept(self) -> None:
-        for turn in itertools.count():
-            background(self._forward, self._listener.accept()[0], turn)
-
-    def _forward(self, client: socket.socket, turn: int) -> None:
-        # The client sees a failure as a closed connection.
-        with client, suppress(OSError):
-            if not (ready := self._release.ready()):
-                return
-            pod = self._release.servers()[ready[turn % len(ready)]]
-            with socket.create_connection((pod.address, self._port), timeout=2) as server:
-                while True:
-                    source = select.select([client, server], [], [])[0][0]
-                    if not (data := source.recv(65536)):
-                        return
-                    (server if source is client else client).sendall(data)
-
-
-class PortForward:
-    """Imitates kubectl port-forward, whose connections come from the pod's own loopback address."""
-
-    def __init__(self, release: Release, pod: str, port: int) -> None:
-        self._release, self._relay = release, f"kubectl exec --stdin {pod} -- nc -N 127.0.0.1 {port}"
-        self._listener = socket.create_server(("127.0.0.1", port))
-        background(self._accept)
-
-    def _accept(self) -> None:
-        while True:
-            with self._listener.accept()[0] as client:
-                subprocess.Popen(["bash", "-c", self._relay], env=self._release.variables, stdin=client, stdout=client)
 
 
 @contextmanager
@@ -72,15 +29,16 @@ def session_at(release: Release, ordinal: int) -> Iterator[str]:
 
 
 class Writer:
-    """Creates znodes in one session. With TLS, it reads client.pem and trust.pem for each connection."""
+    """Creates znodes in one session, through the Service. With TLS, it reads client.pem and trust.pem for each connection."""
 
     def __init__(self, release: Release) -> None:
         self._release, self._stopped = release, threading.Event()
         self._acknowledged: dict[str, float] = {}
-        port = release.get("services/zk-quoll")["spec"]["ports"][0]["port"]
+        service = release.get("services/zk-quoll")["spec"]
+        port = service["ports"][0]["port"]
         own = f"{release.folder}/client.pem"
         self._client = KazooClient(
-            Service(release, port).address, timeout=20, connection_retry={"max_tries": -1, "max_delay": 0.2},
+            f"{service['clusterIP']}:{port}", timeout=20, connection_retry={"max_tries": -1, "max_delay": 0.2},
             use_ssl=port == 2281, certfile=own, keyfile=own, ca=f"{release.folder}/trust.pem")
 
     def __enter__(self) -> "Writer":

@@ -2,13 +2,14 @@
 import json
 import re
 import signal
+import subprocess
 from pathlib import Path
 
 from certificates import TLS, admits, issue, issue_for_browser
-from clients import LeaderWatch, PortForward, Writer, session_at
+from clients import LeaderWatch, Writer, session_at
+from cluster import Json
 from commands import until
-from control_plane import Json
-from release import AS_SUPER, IMAGE, UPGRADE, Release
+from release import AS_SUPER, IMAGE, SHARED_NODES, UPGRADE, Release
 
 
 def restarts(zk: Release) -> None:
@@ -41,7 +42,7 @@ def restarts(zk: Release) -> None:
 
 
 def scaling(zk: Release, options: str = "") -> None:
-    zk.install(f"{zk.backup_options()} {options}")
+    zk.install(f"{zk.backup_options()} {SHARED_NODES} {options}")
     with Writer(zk) as writer:
         zk.follow("--from=cronjob")
         first = zk.servers()[0]
@@ -49,6 +50,7 @@ def scaling(zk: Release, options: str = "") -> None:
         assert zk.ready() == [0, 1, 2, 3, 4]
         writer.check(5)
         assert first.is_ready and not first.exit_codes
+        assert "probe failed: ok" not in zk.run("kubectl get events")
         zk.upgrade("--set config.snapCount=500")
         writer.check(5)
         assert first.exit_codes == [0] and len(zk.hooks()) == 1
@@ -80,7 +82,7 @@ def _restore(zk: Release, size: int) -> None:
     zk.inside(0, "quoll create /last saved")
     zk.follow("--from=cronjob")
     zk.inside(0, "quoll set /last mistake")
-    for step in "maintenance=true", "quoll restore", "sha256sum", "before-restore", "maintenance=false":
+    for step in "maintenance=true", "quoll restore", "--stdin", "before-restore", "maintenance=false":
         zk.follow(step)
     zk.assert_voters(size)
     assert [zk.inside(ordinal, "quoll get /last") for ordinal in range(size)] == ["saved"] * size
@@ -88,7 +90,7 @@ def _restore(zk: Release, size: int) -> None:
 
 def last_release(zk: Release) -> None:
     """Upgrades the last release's chart and image, at first with a wrong value, and rolls back to them."""
-    zk.run(f'helm install zk "$RELEASED_CHART" {IMAGE} --wait')
+    zk.run(f'helm install zk "$RELEASED_CHART" {IMAGE} {SHARED_NODES} --wait')
     secret, image = zk.get("secrets/zk-quoll")["data"], zk.servers()[0].spec["containers"][0]["image"]
     with Writer(zk) as writer:
         zk.run(f"{UPGRADE} --set existingSecret=zk-quoll,config.maxClientCnxns=1k")
@@ -118,7 +120,7 @@ def _old_pod_survives_a_wrong_value(zk: Release) -> None:
     until("the last pod rejects the value", lambda: 2 in zk.servers()[2].exit_codes)
     old = zk.servers()[0]
     old.send(signal.SIGKILL)
-    until("the old pod's container ends", lambda: not old.is_ready)
+    until("the old pod's container ends", lambda: old.exit_codes)
     zk.await_ready(0, 1)
     assert zk.servers()[0] is old and len(old.exit_codes) == 1
 
@@ -134,7 +136,7 @@ def repairs(zk: Release) -> None:
         zk.follow("helm rollback")
         writer.check()
 
-        zk.kubelet.blocked.add((zk.namespace, "zk-quoll-0"))
+        zk.break_server(0)
         zk.delete_pod(0)
         zk.await_ready(1, 2)
         others = [zk.servers()[1], zk.servers()[2]]
@@ -146,7 +148,7 @@ def repairs(zk: Release) -> None:
         failed = zk.servers()[0]
         zk.follow("updateStrategy=OnDelete")
         zk.await_replacement(failed)
-        zk.kubelet.blocked.remove((zk.namespace, "zk-quoll-0"))
+        zk.break_server(0, False)
         writer.check()
         assert all(pod.is_ready for pod in others)
         zk.follow("updateStrategy=RollingUpdate")
@@ -187,9 +189,9 @@ def disks(zk: Release) -> None:
 
 def lost_quorum(zk: Release) -> None:
     """Neither new pods nor emptied ones form a quorum while the only server with data is down."""
-    zk.install()
+    zk.install(SHARED_NODES)
     zk.inside(0, "quoll create /kept yes")
-    zk.kubelet.blocked.add((zk.namespace, "zk-quoll-0"))
+    zk.break_server(0)
     zk.delete_pod(0)
     zk.lose_volumes(1, 2)
     zk.run(f"{UPGRADE} --set replicas=7 --no-hooks")
@@ -204,7 +206,7 @@ def lost_quorum(zk: Release) -> None:
     assert zk.servers()[1].execute("quoll", "ls", "/", "--timeout", "4s").returncode == 6
     assert not any(passes(ordinal, "readyz") for ordinal in range(1, 7))
 
-    zk.kubelet.blocked.remove((zk.namespace, "zk-quoll-0"))
+    zk.break_server(0, False)
     until("the pod with the data has started", lambda: passes(0, "startupz"))
     empty = zk.servers()[1]
     zk.follow("/data/initialize")
@@ -217,7 +219,7 @@ def lost_quorum(zk: Release) -> None:
 
 def own_choices(zk: Release) -> None:
     """An operator's observer stays one, even on a new volume, and a change of clientConfig restarts no pod."""
-    zk.install("--set replicas=5")
+    zk.install(f"--set replicas=5 {SHARED_NODES}")
     zk.assert_voters(5)
     zk.await_names()
     entry = zk.inside(0, "quoll config | grep ^server.5=").replace("participant", "observer")
@@ -272,7 +274,8 @@ def console(zk: Release) -> None:
     issue_for_browser(zk, "old")
     zk.follow("openssl pkcs12")
     zk.variables["NAMESPACE"] = zk.namespace
-    PortForward(zk, "zk-quoll-0", 8080)
+    subprocess.Popen(["kubectl", "port-forward", "zk-quoll-0", "8080"], env=zk.variables, stdout=subprocess.DEVNULL)
+    until("the port is forwarded", lambda: zk.run("ss --listening --tcp --no-header sport 8080"))
     until("the console shows all roles", lambda: roles() == ["follower", "follower", "leader"])
     healthy = overview()
     assert healthy["headline"]["text"] == "Serving with a quorum, and can lose one more server.", healthy
@@ -300,7 +303,7 @@ def console(zk: Release) -> None:
         return is_named and state["hasQuorum"] and state["headline"]["weight"] == "warn"
 
     assert not reports_the_killed_server()
-    zk.kubelet.blocked.add((zk.namespace, "zk-quoll-2"))
+    zk.break_server(2)
     zk.servers()[2].send(signal.SIGKILL)
     until("the console reports the killed server", reports_the_killed_server)
     assert overview()["servers"][2]["role"] == "silent"
@@ -356,6 +359,7 @@ def without_helm(zk: Release) -> None:
     until("the quota applies", lambda: zk.get("resourcequotas/all")["status"].get("used"))
     zk.follow("generic zk-secret ")
     options = zk.values("priorityClassName", "pods.yaml") + " --set existingSecret=zk-secret,metrics.enabled=true"
+    options += f" {SHARED_NODES}"
     sync(5)
     pod, other = zk.servers()[0], zk.servers()[1].address
     assert (pod.spec["priority"], pod.spec["serviceAccountName"]) == (1000, "zookeeper")
@@ -371,6 +375,6 @@ def without_helm(zk: Release) -> None:
 
 
 # The longest come first.
-ALL = {scenario.__name__.replace("_", "-"): scenario for scenario in [
-    restarts, new_secrets, scaling_with_tls, scaling, last_release, server_login, repairs, new_ca, console, disks,
-    lost_quorum, own_choices, without_helm]}
+ALL = [
+    new_secrets, scaling_with_tls, scaling, last_release, server_login, repairs, new_ca, console, disks, lost_quorum,
+    own_choices, without_helm]

@@ -1,36 +1,39 @@
-"""Tries the Helm chart on a real control plane. Run it in ../cage.sh, as tests/tiers/platforms-kubernetes.sh does."""
+"""Tries the Helm chart on real nodes. Run it in ../cage.sh, as tests/tiers/platforms-kubernetes.sh does."""
 import argparse
 import logging
 import os
 import platform
-import socket
 import sys
 import time
 import traceback
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import failures
 import scenarios
-from commands import background
-from control_plane import ControlPlane
-from kubelet import Kubelet
+import services
+from cluster import Cluster
 from manual import Manual
-from release import REGISTRY, Release
+from release import Release
 
 ARCHITECTURE = "arm64" if platform.machine() == "aarch64" else "amd64"
+
+# These scenarios measure times, or stop nodes.
+ALONE = [scenarios.restarts, *failures.OF_NODES, services.search_cluster]
+ALL = {scenario.__name__.replace("_", "-"): scenario for scenario in [*ALONE, *scenarios.ALL, *failures.OF_PODS]}
 
 
 def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("current", type=Path, help="the folder with the image and the chart")
     parser.add_argument("released", type=Path, help="such a folder of the last release")
+    parser.add_argument("programs", type=Path, help="the folder with the built clients and the search sample")
+    parser.add_argument("work", type=Path, help="a new folder for the cluster")
     parser.add_argument("logs", type=Path, help="a new folder for the logs")
-    parser.add_argument("scenarios", nargs="*", default=list(scenarios.ALL), help=", ".join(scenarios.ALL))
+    parser.add_argument("scenarios", nargs="*", default=list(ALL), help=", ".join(ALL))
     arguments = parser.parse_args()
-    if unknown := set(arguments.scenarios) - set(scenarios.ALL):
-        parser.error(f"there is no scenario {', '.join(unknown)}; choose from {', '.join(scenarios.ALL)}")
-    if any(name != "lo" for _, name in socket.if_nameindex()) and os.getppid() != 1:
-        parser.error("run this in tests/platforms/cage.sh, because it changes the network")
+    if unknown := set(arguments.scenarios) - set(ALL):
+        parser.error(f"there is no scenario {', '.join(unknown)}; choose from {', '.join(ALL)}")
     return arguments
 
 
@@ -42,37 +45,33 @@ def only_file(folder: Path, pattern: str) -> Path:
 def passes(release: Release) -> bool:
     name, began = release.namespace, time.monotonic()
     try:
-        scenarios.ALL[name](release)
+        ALL[name](release)
     except Exception as error:
-        states = {pod.name: pod.state for pod in release.kubelet.pods(name)}
-        print(f"failed {name}: {error}\n{traceback.format_exc()}pods: {states}\nlogs: {release.kubelet.plane.logs}")
+        states = {pod.name: pod.state for pod in release.cluster.pods(name)}
+        print(f"failed {name}: {error}\n{traceback.format_exc()}pods: {states}\nlogs: {release.cluster.logs}")
         return False
     finally:
-        release.run("kubectl delete statefulsets --all --wait=false")
+        release.remove()
     print(f"passed {name} in {time.monotonic() - began:.0f} s")
     return True
 
 
 def main() -> int:
-    arguments, work, manual = parse(), Path("/run/kubernetes"), Manual()
+    arguments, manual = parse(), Manual()
     os.umask(0o022)
-    work.mkdir()
     arguments.logs.mkdir(parents=True)
     logging.basicConfig(filename=arguments.logs / "clients.log", format="%(asctime)s %(message)s")
-    plane = ControlPlane(work, arguments.logs.resolve())
-    plane.start()
-    kubelet, charts = Kubelet(plane), {}
-    for variable, folder in ("RELEASED_CHART", arguments.released), ("CHART", arguments.current):
-        kubelet.load(only_file(folder, f"quoll-*-{ARCHITECTURE}.oci.tar"), REGISTRY)
-        charts[variable] = str(only_file(folder, "quoll-*.tgz"))
-    background(kubelet.serve)
+    folders = {"RELEASED_CHART": arguments.released, "CHART": arguments.current}
+    images = [only_file(folder, f"quoll-*-{ARCHITECTURE}.oci.tar") for folder in folders.values()]
+    variables = {variable: str(only_file(folder, "quoll-*.tgz")) for variable, folder in folders.items()}
+    variables["PROGRAMS"] = str(arguments.programs.resolve())
+    cluster = Cluster(arguments.work.resolve(), arguments.logs.resolve(), images)
 
-    releases = {name: Release(name, kubelet, manual, charts) for name in arguments.scenarios}
-    # This scenario measures times and drains nodes, so it runs alone.
-    results = [passes(releases.pop("restarts"))] if "restarts" in releases else []
+    releases = [Release(name, cluster, manual, variables) for name in arguments.scenarios]
+    results = [passes(release) for release in releases if ALL[release.namespace] in ALONE]
     with ThreadPoolExecutor(max_workers=5) as pool:
-        results += pool.map(passes, releases.values())
-    if sum(results) == len(scenarios.ALL) and manual.unused:
+        results += pool.map(passes, [release for release in releases if ALL[release.namespace] not in ALONE])
+    if sum(results) == len(ALL) and manual.unused:
         print("failed to run these blocks of the manual:", *manual.unused, sep="\n")
         return 1
     return 0 if all(results) else 1

@@ -7,7 +7,8 @@ admin() {
   curl --fail-with-body --silent --show-error --max-time 5 --noproxy '*' "http://127.0.0.1:8080/$1"
 }
 
-admin readyz
+# Kubernetes shows the output of a probe that fails.
+state=$(admin readyz) || { echo "$state"; exit 1; }
 if [ "$id" -le 3 ] || [[ $(admin commands/voting_view) == *"\"$id\""* ]]; then
   exit 0
 fi
@@ -19,7 +20,10 @@ fi
 
 current=$(members)
 case $(grep "^server\.$id=" <<< "$current") in
-  *:observer*'[::]'*) reconfig -v "$(sed -n 's/^version=//p' <<< "$current")" -add "$(entry "$id" participant)" ;;
+  *:observer*'[::]'*)
+    echo "Server $id serves, and requests its vote."
+    reconfig -v "$(sed -n 's/^version=//p' <<< "$current")" -add "$(entry "$id" participant)" > /dev/null
+    ;;
   server.*) exit 0 ;;
   *) echo "Server $id is not a member. Run helm upgrade, without --no-hooks, to add it." ;;
 esac

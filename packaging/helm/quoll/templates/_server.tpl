@@ -55,13 +55,14 @@ spec:
         exec:
           command: [{{ $curl }}, "http://127.0.0.1:8080/startupz"]
         periodSeconds: 2
-        timeoutSeconds: 5
+        timeoutSeconds: 30
         failureThreshold: 300
+      # On an overloaded node, even the start of curl takes seconds, and a restart would only add to the load.
       livenessProbe:
         exec:
           command: [{{ $curl }}, "http://127.0.0.1:8080/livez"]
-        timeoutSeconds: 5
-        failureThreshold: 6
+        timeoutSeconds: 30
+        failureThreshold: 3
       readinessProbe:
         exec:
           command: {{- include "quoll.script" (.Files.Get "scripts/ready.sh" | list .) | nindent 12 }}
