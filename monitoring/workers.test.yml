@@ -153,3 +153,24 @@ tests:
         eval_time: 15m
         exp_samples:
           - { labels: '{alertname="SettingsAreRefused"}', value: 1 }
+  - name: Twenty instances are replaced, one a minute, and each is missing from one scrape
+    interval: 15s
+    input_series:
+      - series: zookeeper_group_partitions{zookeeper_path="/g"}
+        values: 20x100
+      - series: zookeeper_partitions{zookeeper_path="/g",zookeeper_state="owned"}
+        values: >-
+          20x9 19 20x2 19 20x2 19 20x2 19 20x2 19 20x2 19 20x2 19 20x2 19 20x2 19 20x2 19 20x2
+          19 20x2 19 20x2 19 20x2 19 20x2 19 20x2 19 20x2 19 20x2 19 20x2 19 20x2 19 20x12
+    promql_expr_test:
+      - { expr: 'count_over_time(ALERTS{alertstate="firing"}[25m])', eval_time: 25m, exp_samples: [] }
+  - name: Dead letters stay during an outage, and are then retried
+    interval: 1m
+    input_series:
+      - series: zookeeper_queue_dead_items{zookeeper_path="/q"}
+        values: 3x4 stale _x9 3x4 0x9
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="QueueHasDeadLetters"})
+        eval_time: 12m
+        exp_samples: [{ labels: "{}", value: 1 }]
+      - { expr: 'count(ALERTS{alertname="QueueHasDeadLetters"})', eval_time: 22m, exp_samples: [] }

@@ -5,7 +5,8 @@ groups:
   - name: quoll-workers
     rules:
       - alert: QueueHasDeadLetters
-        expr: max by (zookeeper_path) (zookeeper_queue_dead_items) > 0
+        # Without a session, or during a deployment, no instance reports the letters, although they stay.
+        expr: last_over_time(max by (zookeeper_path) (zookeeper_queue_dead_items)[1h:30s]) > 0
         annotations:
           summary: "{{ $labels.zookeeper_path }} has {{ $value }} dead letters."
       - alert: QueueIsOverdue
@@ -55,12 +56,15 @@ groups:
         annotations:
           summary: "No instance owns a partition of {{ $labels.zookeeper_path }}."
       - alert: SomePartitionsHaveNoOwner
-        # An instance that keeps crashing owns its share now and then, so only two whole minutes end the wait.
+        # An instance that keeps crashing owns its share now and then, and a new one is missing from a scrape.
+        # So this adds the gaps up: seven minutes of the last twenty, the latest within two minutes.
         expr: >-
-          max_over_time((
+          sum_over_time((
+            sum by (zookeeper_path) (zookeeper_partitions{zookeeper_state="owned"})
+            < bool min by (zookeeper_path) (zookeeper_group_partitions))[20m:10s]) > 42
+          and max_over_time((
             sum by (zookeeper_path) (zookeeper_partitions{zookeeper_state="owned"})
             < bool min by (zookeeper_path) (zookeeper_group_partitions))[2m:10s]) > 0
-        for: 7m
         annotations:
           summary: "Some partitions of {{ $labels.zookeeper_path }} are often or always without an owner."
       - alert: PartitionsInTrouble
@@ -87,7 +91,7 @@ groups:
         annotations:
           summary: "No instance of {{ $labels.zookeeper_path }} serves."
       - alert: ElectionHasNoLeader
-        # A hung leader reports nothing. Exclude an election that another library's candidate can win.
+        # A hung leader reports nothing. Nor does one of CampaignAsync, quoll elect or Curator: exclude such a path.
         expr: max by (zookeeper_path) (zookeeper_election_leader) == 0
         for: 2m
         annotations:

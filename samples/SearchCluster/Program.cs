@@ -27,7 +27,7 @@ static async Task RunFrontEndAsync(SampleRun run)
 
     // The standby takes over within a session timeout, and may then wait for a part.
     builder.Services.AddCaller(eachTry: Master.PartTimeout * 1.5, total: run.SessionTimeout + (Master.PartTimeout * 3));
-    await using var app = builder.Build();
+    await using var app = builder.BuildServer();
     app.MapGet("/search", async (string q, HttpClient http, CancellationToken aborted) =>
         await http.TryGetAsync<Answer>($"http://master/search?q={Uri.EscapeDataString(q)}", aborted) is { } answer
             ? Results.Ok(answer)

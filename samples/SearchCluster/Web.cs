@@ -18,7 +18,7 @@ internal static class Web
         return builder;
     }
 
-    /// <summary>Builds a master or an index server, which steps aside while its health check fails.</summary>
+    /// <summary>Builds a host with probes. A master or an index server steps aside while its check fails.</summary>
     public static WebApplication BuildServer(this WebApplicationBuilder builder)
     {
         var faults = new Faults();

@@ -54,6 +54,8 @@ elif is_given server; then
 fi
 if [ "$arguments" = lint ]; then
   build_units
+elif [ "$arguments" = server ]; then
+  begin_build tests/server.slnf -p:BuildsSamples=false
 elif ! is_given --no-build; then
   begin_build Quoll.slnx
 fi

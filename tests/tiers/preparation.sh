@@ -38,13 +38,13 @@ begin_installation() {
   fi
 }
 
-# Usage: begin_build PROJECT
+# Usage: begin_build PROJECT [OPTION...]
 # The native compiler leaves a quarter of the processors' time unused, so it continues in the background.
 begin_build() {
   local start=$SECONDS publish=(dotnet publish src/Quoll.Cli --configuration Release --no-build -maxcpucount:1)
 
   # The compiler's process stays for the tests that build programs, and keeps this priority.
-  as_batch 5 dotnet build "$1" --configuration Release -p:Native=false
+  as_batch 5 dotnet build "$@" --configuration Release -p:Native=false
   report "$1 is built"
   record_time "the build" $((SECONDS - start)) build
 

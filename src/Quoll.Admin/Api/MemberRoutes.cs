@@ -28,7 +28,21 @@ internal sealed class MemberRoutes(AdminSubject subject)
     /// <summary>The most questions to one member at a time. They count towards its <c>maxClientCnxns</c>.</summary>
     private const int MaxQuestions = 8;
 
-    private readonly ServerQuestions _questions = new(new FourLetterWord(Tls: null) { LookupLimit = null });
+    /// <summary>A viewer waits a little longer than a question may take to connect.</summary>
+    private static readonly TimeSpan ViewersWait = FourLetterWord.ShortLimit + TimeSpan.FromMilliseconds(100);
+
+    /// <summary>
+    /// A question stays open after its viewer has given up, and no other is asked meanwhile. Closed ones would collect
+    /// in a paused server's queue of connections, and exceed its <c>maxClientCnxns</c> when it continues.
+    /// </summary>
+    private static readonly FourLetterWord Words =
+        new(Tls: null) { Limit = TimeSpan.FromSeconds(30), LookupLimit = null };
+
+    private static readonly WordAnswer Late =
+        new(Contact.Late, null, FourLetterWord.WhyLate(FourLetterWord.ShortLimit));
+
+    private readonly ServerQuestions _questions = new(Words);
+    private readonly ConcurrentDictionary<string, Task> _lateQuestions = new();
     private readonly ConcurrentDictionary<long, SemaphoreSlim> _turns = new();
     private readonly ConcurrentDictionary<string, (long Until, WordAnswer Answer)> _refusals = new();
     private readonly Lock _gate = new();
@@ -63,7 +77,7 @@ internal sealed class MemberRoutes(AdminSubject subject)
             await turns.WaitAsync(stop);
             try
             {
-                return await route.Questions.Send(server, text, stop);
+                return await SendUnlessLateAsync(route.Questions, server, text, stop);
             }
             finally
             {
@@ -74,6 +88,23 @@ internal sealed class MemberRoutes(AdminSubject subject)
 
     private static ClientAddresses SecureAddressesIn(ServerConfig config) =>
         new(config.Quorum.Ensemble!, usesTls: true, config.Tls.Port);
+
+    private async Task<WordAnswer> SendUnlessLateAsync(
+        ServerQuestions questions, string server, string text, CancellationToken stop)
+    {
+        if (_lateQuestions.TryGetValue(server, out var open) && !open.IsCompleted)
+            return Late;
+        var question = questions.Send(server, text, CancellationToken.None);
+        try
+        {
+            return await question.WaitAsync(ViewersWait, stop);
+        }
+        catch (TimeoutException)
+        {
+            _lateQuestions[server] = question;
+            return Late;
+        }
+    }
 
     private MemberRoute Choose(Member member, ProvedIdentity[] viewer)
     {
@@ -133,8 +164,9 @@ internal sealed class MemberRoutes(AdminSubject subject)
     private static FourLetterWord WordsWith(ConnectionSecurity stores)
     {
         List<X509Certificate2> kept = [];
-        return new(() => stores.ToServer(Keep))
+        return Words with
         {
+            Tls = () => stores.ToServer(Keep),
             AfterHandshake = stores.Revocations is { } ca ? stop => ca.WhyRefusedAsync(kept).WaitAsync(stop) : null,
         };
 

@@ -23,7 +23,7 @@ internal static class TreeFindings
     private static IEnumerable<Finding> OfCounters(ZnodeCounters counters, NameGuard? guard)
     {
         var more = counters.Count > MaxNamed ? $" In all, {counters.Count} znode counters are close to overflow." : "";
-        return counters.Worst(MaxNamed).Select(counter => Finding.Warn("znode-counter",
+        return counters.Worst(MaxNamed).Select(counter => Finding.Warn(FindingKind.ZnodeCounter,
             $"{NameOf(counter.Path, guard)} has {counter.Left} {counter.Name} left. "
             + $"When they run out, {counter.Consequence}.",
             $"Stop the clients that use the znode, then delete it and create it again.{more}"));
@@ -36,7 +36,7 @@ internal static class TreeFindings
         return
             from node in parents.OrderByDescending(tree.Lists.SizeOf).Take(MaxNamed)
             let path = node == DataTree.Root ? "/" : Encoding.UTF8.GetString(tree.PathOf(node))
-            select Finding.Warn("many-children",
+            select Finding.Warn(FindingKind.ManyChildren,
                 $"{NameOf(path, guard)} has {tree.ChildCountOf(node)} children, and their list has "
                 + $"{tree.Lists.SizeOf(node)} bytes. Java's client cannot read it by default.",
                 $"Delete old children with quoll find --delete, or raise jute.maxbuffer in the clients.{more}");

@@ -76,16 +76,19 @@ internal sealed class TreeQuestions(ZnodeReader znodes) : IDisposable
         return new SearchAnswer(found.Offered, found.Offered > limit, withheld, found.InOrder(), work);
     }
 
-    /// <summary>Finds jobs, queues and partition groups: one more than the limit, if there are more.</summary>
-    public async Task<(List<FoundWork> Found, int Withheld)> FindWorkAsync(ApiRequest asked, int limit)
+    /// <summary>Finds work up to the limit. Services have a limit of their own, so that they hide no job.</summary>
+    public async Task<(List<FoundWork> Found, bool More, int Withheld)> FindWorkAsync(ApiRequest asked, int limit)
     {
-        var found = new List<FoundWork>();
+        List<FoundWork> found = [], services = [];
         var withheld = await WalkAsync(asked, (tree, node, _, _, guard) =>
         {
-            if (found.Count <= limit && WorkSigns.ListedAt(tree, node, guard) is { } kind)
-                found.Add(new(PathOf(tree, node), kind));
+            var kind = WorkSigns.ListedAt(tree, node, guard);
+            var list = kind == WorkSigns.Service ? services : found;
+            if (kind is not null && list.Count <= limit)
+                list.Add(new(PathOf(tree, node), kind));
         }, (tree, node) => found.Count <= limit && !WorkSigns.HasItems(tree, node));
-        return (found, withheld);
+        var isCut = Math.Max(found.Count, services.Count) > limit;
+        return ([.. found.Take(limit), .. services.Take(limit)], isCut, withheld);
     }
 
     private static string PathOf(DataTree tree, int node) => Encoding.UTF8.GetString(tree.PathOf(node));

@@ -25,9 +25,9 @@ internal sealed class WorkReader(ZnodeReader znodes, TreeQuestions tree)
     public async Task<WorkListAnswer> FindAsync(ApiRequest asked, int limit)
     {
         await RequireQuorumAsync();
-        var (found, withheld) = await tree.FindWorkAsync(asked, limit);
+        var (found, more, withheld) = await tree.FindWorkAsync(asked, limit);
         var all = new List<WorkAnswer>();
-        foreach (var work in found.Take(limit).OrderBy(each => each.Path, StringComparer.Ordinal))
+        foreach (var work in found.OrderBy(each => each.Path, StringComparer.Ordinal))
         {
             asked.Left.ThrowIfCancellationRequested();
             try
@@ -46,7 +46,7 @@ internal sealed class WorkReader(ZnodeReader znodes, TreeQuestions tree)
             }
         }
 
-        return new WorkListAnswer(found.Count > limit, withheld, all);
+        return new WorkListAnswer(more, withheld, all);
     }
 
     public async Task<WorkAnswer> ReadAsync(ApiRequest asked)
@@ -81,7 +81,7 @@ internal sealed class WorkReader(ZnodeReader znodes, TreeQuestions tree)
             return item;
         var data = about.Tree.DataOf(node);
         var start = Encoding.UTF8.GetString(data[..Math.Min(data.Length, BytesShown)]);
-        var text = data.Length > BytesShown ? $"{start}…" : start;
+        var text = data.Length > BytesShown ? $"{start.TrimEnd('\uFFFD')}…" : start;
         return item with { Since = about.Tree.StatOf(node).Ctime, Text = text };
     }
 

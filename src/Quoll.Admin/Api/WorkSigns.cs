@@ -63,12 +63,13 @@ internal static class WorkSigns
         return false;
     }
 
-    // Without an instance, only its place shows a service.
+    // Without an instance, only its place and its kind show a service, until the server deletes the container.
     private static bool HadInstances(DataTree tree, int node) =>
-        tree.NameOf(tree[node].Parent).SequenceEqual("services"u8) && tree.StatOf(node).Cversion > 0;
+        tree.NameOf(tree[node].Parent).SequenceEqual("services"u8)
+        && tree.PersistedStatOf(node) is { EphemeralOwner: EphemeralOwner.Container, Cversion: > 0 };
 
     private static bool IsInstance(ReadOnlySpan<byte> data) =>
-        data is [(byte)'{', ..] && data.Length <= MaxInstanceBytes && data.IndexOf("\"serviceType\""u8) >= 0;
+        data is [(byte)'{', ..] && data.Length <= MaxInstanceBytes && data.IndexOf("\"registrationTimeUTC\""u8) >= 0;
 
     private static bool IsRecord(ReadOnlySpan<byte> data) => data.IndexOf("\"quoll-job/"u8) >= 0;
 

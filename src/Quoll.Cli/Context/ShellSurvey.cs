@@ -16,19 +16,20 @@ namespace Quoll.Cli;
 /// </summary>
 internal sealed class ShellSurvey : IAsyncDisposable
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
-
     private readonly ConcurrentDictionary<string, Lazy<ZooKeeperClient>> _clients = new();
     private readonly long _pass = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
     private readonly ZooKeeperClientOptions _options;
     private readonly Invocation _invocation;
     private readonly CancellationToken _stop;
 
-    public ShellSurvey(Invocation invocation)
+    /// <param name="invocation">The command.</param>
+    /// <param name="isProbe">The caller has a short limit of its own, and needs the reason before that.</param>
+    public ShellSurvey(Invocation invocation, bool isProbe = false)
     {
         var options = invocation.Shell.Settings.Client(invocation.Parsed);
-        var words = WordsOf(invocation, options.Tls);
-        _options = options with { RequestTimeout = invocation.Timeout ?? Timeout, Connect = words.Dialer.ConnectAsync };
+        var limit = isProbe ? FourLetterWord.ShortLimit : FourLetterWord.UsualLimit;
+        var words = new FourLetterWord(options.Tls) { Limit = limit }.Within(invocation.Timeout);
+        _options = options with { RequestTimeout = words.Limit, Connect = words.Dialer.ConnectAsync };
         (_invocation, _stop) = (invocation, invocation.Stop);
         Questions = new ServerQuestions(words) { PassFor = PassForAsync, InSession = AskMemberAsync };
     }

@@ -45,7 +45,7 @@ internal sealed class DryStart(ServerConfig config, SurveyedServer? running) : I
         _findings.AddRange(SharedAddresses());
         var condition = _occupant is null ? "" : $", once the running server has stopped ({_occupant})";
         _findings.Add(passed.Contains(false)
-            ? Finding.Fault("start-refused", $"{Refusal} with {config.File}.", "")
+            ? Finding.Fault(FindingKind.StartRefused, $"{Refusal} with {config.File}.", "")
             : Finding.Ok($"quoll serve would start with {config.File}{condition}"));
         return [.. _findings.Distinct()];
     }
@@ -57,7 +57,7 @@ internal sealed class DryStart(ServerConfig config, SurveyedServer? running) : I
 
     public void Log<TState>(
         LogLevel logLevel, EventId eventId, TState state, Exception? exception,
-        Func<TState, Exception?, string> formatter) => _findings.Add(Finding.Warn("start-warning",
+        Func<TState, Exception?, string> formatter) => _findings.Add(Finding.Warn(FindingKind.StartWarning,
             formatter(state, exception), ""));
 
     // Such a file starts, but the two servers cannot both run.
@@ -70,7 +70,7 @@ internal sealed class DryStart(ServerConfig config, SurveyedServer? running) : I
         group member.Id by $"{Member.InBrackets(address.Host.ToLowerInvariant())}:{port}" into users
         let ids = users.Distinct().Order().ToList()
         where ids.Count > 1
-        select Finding.Warn("shared-address",
+        select Finding.Warn(FindingKind.SharedAddress,
             $"Servers {string.Join(" and ", ids)} have the same address, {users.Key}, so only one of them can run.",
             "Correct the host or the ports in their server.N entries.");
 
@@ -88,7 +88,7 @@ internal sealed class DryStart(ServerConfig config, SurveyedServer? running) : I
         }
         catch (Exception e) when (Explain(checks, e) is { } refusal)
         {
-            _findings.Add(Finding.Fault("start-obstacle", refusal, ""));
+            _findings.Add(Finding.Fault(FindingKind.StartObstacle, refusal, ""));
             return false;
         }
     }
@@ -138,7 +138,7 @@ internal sealed class DryStart(ServerConfig config, SurveyedServer? running) : I
         catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressNotAvailable
             && config.Quorum is { HasOthers: true, BindRetries: 0 })
         {
-            _findings.Add(Finding.Warn("address-missing", StartChecks.WhyNoPort(config, e),
+            _findings.Add(Finding.Warn(FindingKind.AddressMissing, StartChecks.WhyNoPort(config, e),
                 "At startup, the server will wait until that address is assigned to this machine. "
                 + "Check that the configured address is correct."));
         }

@@ -28,7 +28,7 @@ internal static class FlagChecks
         let line = report.Stated.LastOrDefault(
             each => each.Key == flag.Key && each is { IsJavaProperty: false, Standing: Standing.IgnoredByApache })
         where line is { Value: not "" } && line.Value != flag.Value && Loosens(flag.Key, line.Value, flag.Value)
-        select Finding.Fault("flag-overrides",
+        select Finding.Fault(FindingKind.FlagOverrides,
             $"A Java flag in {flag.File} overrides {flag.Key} in {line.File}, line {line.Line}, with a less "
             + "restrictive value.",
             "Remove the flag. If the flag's value is intended, remove the overridden line instead.");

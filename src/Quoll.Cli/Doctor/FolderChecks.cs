@@ -28,7 +28,7 @@ internal static class FolderChecks
         var history = DataFiles.Snapshots(disk, folder).Concat(DataFiles.Logs(disk, folder));
         if (history.Any(file => PrivateFiles.IsReadableByAll(file.Path)))
         {
-            yield return Finding.Warn("readable-files",
+            yield return Finding.Warn(FindingKind.ReadableFiles,
                 $"Every user of this machine can read all znodes from the files in {folder}, whatever their ACLs.",
                 $"Run chmod o-rwx {ShellQuote.Quote(folder)}. Other readers then need the folder's group.");
         }

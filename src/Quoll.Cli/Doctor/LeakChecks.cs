@@ -35,7 +35,7 @@ internal static class LeakChecks
             return OfUnlistedWatches(server);
         return lines.SelectMany(line => ShellConnection.Parse(server.Name, line))
             .Where(client => client.Watches >= ManyOfClient).OrderByDescending(client => client.Watches).Take(MaxNamed)
-            .Select(client => Finding.Warn("many-watches",
+            .Select(client => Finding.Warn(FindingKind.ManyWatches,
                 $"{server.Name}: the client {client.Address} (session {client.Session}) has {client.Watches} watches.",
                 "If it leaks them, restart it, or end its session with quoll sessions --end."));
     }
@@ -50,7 +50,7 @@ internal static class LeakChecks
         var advice = server.IsQuoll
             ? "To see which client, run doctor as the superuser."
             : "Apache's server lists them by session with the four-letter word wchc, which can pause the server.";
-        return [Finding.Warn("many-watches", what, advice)];
+        return [Finding.Warn(FindingKind.ManyWatches, what, advice)];
     }
 
     // A server that sends its own report has these findings in it, with the paths that the caller may see.
@@ -61,7 +61,7 @@ internal static class LeakChecks
             return [];
         return
         [
-            Finding.Warn("many-children",
+            Finding.Warn(FindingKind.ManyChildren,
                 "A znode has so many children that Java's client cannot read their list by default.",
                 "To see its path, run doctor as the superuser."),
         ];

@@ -28,13 +28,13 @@ internal static partial class TakeoverChecks
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return [Finding.Warn("service-unchecked",
+            return [Finding.Warn(FindingKind.ServiceUnchecked,
                 $"Could not check the service zookeeper: {e.Message}", "Run this command as root.")];
         }
 
         return
         [
-            Finding.Warn("apache-service",
+            Finding.Warn(FindingKind.ApacheService,
                 "A systemd unit that requires zookeeper.service can start Apache's server, "
                 + "which would serve its old data.",
                 "If Quoll has replaced that server, run: sudo /usr/share/quoll/take-over --block-old-service"),

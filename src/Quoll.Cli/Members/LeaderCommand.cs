@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Quoll.Core.Quorum;
 using Quoll.Protocol.Records;
+using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Members;
@@ -51,12 +52,17 @@ internal static class LeaderCommand
         }, wanted);
     }
 
-    private static long LeaderIn(Dictionary<long, SurveyedServer> members, EnsembleConfig config) =>
+    internal static long LeaderIn(Dictionary<long, SurveyedServer> members, EnsembleConfig config) =>
         members.Where(member => member.Value.Leads).Select(member => member.Key).ToArray() switch
         {
             [var one] => one,
             [] when members.Count < config.Members.Count =>
                 throw new ShellException("No reachable server is the leader. List all servers in --server."),
+            [] when members.Values.Where(member => member.Contact != Contact.Answered).ToList() is [_, ..] silent =>
+                throw new ShellException("No server that answers is the leader. "
+                    + string.Join(' ', silent.Select(EnsembleState.SilenceOf))),
+            [] when members.Values.Any(member => member.HasRole) =>
+                throw new ShellException("The leadership has just changed. Try again."),
             [] => throw new ShellException("The ensemble has no leader."),
             var several => throw new ShellException($"Servers {string.Join(" and ", several)} both claim to lead."),
         };

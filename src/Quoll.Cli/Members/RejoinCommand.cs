@@ -5,6 +5,7 @@ using Quoll.Server.Config;
 using Quoll.Server.Files;
 using Quoll.Server.Host;
 using Quoll.Storage;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Cli.Members;
 
@@ -35,7 +36,10 @@ internal static class RejoinCommand
             + "quoll rejoin /etc/quoll/zoo.cfg --from 2";
         return shell.Define("rejoin", help, async invocation =>
         {
-            var rejoining = Open(invocation, invocation.Get(file), invocation.Get(from));
+            var config = Read(invocation.Get(file));
+            var rejoining = Open(invocation, config, invocation.Get(file), invocation.Get(from));
+            if (rejoining.IsServerRunning)
+                await ConfirmUnlessOutAsync(invocation, config);
             if (rejoining.Progress == RejoinProgress.Emptied)
             {
                 invocation.Console.Line(
@@ -53,13 +57,30 @@ internal static class RejoinCommand
         }, file, from, wait);
     }
 
-    private static Rejoining Open(Invocation invocation, string file, long from)
+    private static ServerConfig Read(string file)
     {
         if (!File.Exists(file))
             throw new UsageException($"{file} does not exist.");
         var read = ServerConfigReader.ReadForTool(file, Environment.GetEnvironmentVariable);
-        if (read.Config is not { } config)
-            throw new UsageException(string.Join('\n', read.Errors));
+        return read.Config ?? throw new UsageException(string.Join('\n', read.Errors));
+    }
+
+    // The usual slip is the wrong machine.
+    private static async Task ConfirmUnlessOutAsync(Invocation invocation, ServerConfig config)
+    {
+        if (invocation.Shell.Settings.Yes(invocation.Parsed))
+            return;
+        var server = await ShellSurvey.AskAsync(
+            invocation, ServerAccess.Adopt(invocation, config) ?? OwnAddress.Of(config));
+        if (server.HasRole || server.Contact != Contact.Answered)
+        {
+            var state = server.HasRole ? $"serves the ensemble's data, as a {server.Mode}" : "may serve clients";
+            invocation.Confirm($"Server {config.Quorum.ServerId} at {server.Name} {state}. Empty it?");
+        }
+    }
+
+    private static Rejoining Open(Invocation invocation, ServerConfig config, string file, long from)
+    {
         if (new StartChecks(config, NullLogger.Instance).WithCurrentMembers.Quorum.Ensemble is not { } list)
             throw new UsageException($"{file} has no server.N entries: a standalone server has no ensemble to rejoin.");
         var rejoining = new Rejoining(config.Storage);

@@ -11,13 +11,13 @@ namespace Quoll.Cli;
 /// <summary>Asks a running server how far its files must reach, because a member confirms writes before them.</summary>
 internal static class OwnServer
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Patience = FourLetterWord.UsualLimit;
 
     /// <summary>Returns the server's answer, and the zxid to wait for; null if the answer names none.</summary>
     public static async Task<(SurveyedServer Answer, Zxid? End)> AskAsync(
         Invocation invocation, string server, Func<SslClientAuthenticationOptions>? tls)
     {
-        var words = new FourLetterWord(tls) { Limit = Patience }.Within(invocation.Timeout);
+        var words = new FourLetterWord(tls) { ConnectLimit = Patience }.Within(invocation.Timeout);
         var answer = (await ShellSurvey.AskAsync(words, [server], invocation.Stop))[0];
 
         // A full disk gets no further, and the disks of all members tend to fill together.

@@ -1,4 +1,4 @@
-import type { Overview, Server } from './answers';
+import type { Finding, Overview, Server } from './answers';
 
 // What the pages say about the ensemble and its servers.
 
@@ -25,4 +25,15 @@ export function combine(values: (number | null | undefined)[], by: 'total' | 'hi
   const known = values.filter(value => value != null);
   const value = by === 'total' ? known.reduce((sum, one) => sum + one, 0) : Math.max(...known);
   return { value: known.length ? value : null, known: known.length };
+}
+
+/** Makes one finding of those that differ only in the server with which they begin, as quoll doctor does. */
+export function merged(findings: Finding[]): Finding[] {
+  const groups = Map.groupBy(findings, ({ server, weight, text, advice }) =>
+    [weight, text.startsWith(server) ? text.slice(server.length) : server + text, advice].join('\n'),
+  );
+  return [...groups.values()].map(([first, ...same]) => {
+    const others = same.map(({ server }) => server).join(', ');
+    return others ? { ...first!, text: `${first!.text} The same holds for ${others}.` } : first!;
+  });
 }

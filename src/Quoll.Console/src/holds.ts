@@ -34,7 +34,8 @@ export function holdsOf(recipe: Recipe, changes: Change[]): Hold[] {
   // Znodes that are older than this part of the log were in front of all others.
   let free = Math.max(0, ...[...ends].filter(([node]) => !lives.has(node)).map(([, at]) => at));
   const holds: Hold[] = [];
-  for (const life of [...lives.values()].sort((a, b) => numberOf(a.node) - numberOf(b.node))) {
+  // The numbers begin again when the lock's path is deleted.
+  for (const life of [...lives.values()].sort((a, b) => a.from - b.from || numberOf(a.node) - numberOf(b.node))) {
     const from = Math.max(life.from, free);
     // A client that gave up before its turn has never held it.
     if (life.until !== null && life.until <= from) continue;

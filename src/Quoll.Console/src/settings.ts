@@ -11,6 +11,7 @@ const EFFECTS: Record<string, string> = {
   maxSessionTimeout: 'A client gets a different session timeout from each server.',
   maxClientCnxns: 'One server refuses connections that another accepts.',
   'jute.maxbuffer': 'A server with the lower limit may be unable to read large transactions from the others.',
+  treeSizeLimitInKb: 'The size at which writes are refused depends on which server is the leader.',
   forceSync: 'A server with forceSync=no acknowledges writes that a power failure can lose.',
   skipACL: 'A server that skips ACL checks lets every client read everything.',
   extendedTypesEnabled: 'TTL znodes work only if the current leader has this enabled.',

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import type { LoadRow, Overview, Server, Settings } from '../src/answers';
-import { combine, roleOf, whyStale } from '../src/ensemble';
+import { combine, merged, roleOf, whyStale } from '../src/ensemble';
 import { groupsOf, znodeOf } from '../src/load';
 import { undoCommand } from '../src/undo';
 
@@ -51,4 +51,16 @@ test('a shell passes any path of the undo command unchanged', () => {
   expect(String(words)).toBe(
     `quoll|restore|/my data|--data-log|/logs|--at|0x7fffffff0000000f|--subtree|${path}|--overwrite|--server|zk1:2181|`,
   );
+});
+
+test('equal findings of several servers are one', () => {
+  const of = (server: string, text: string) => ({
+    server,
+    text,
+    weight: 'warn' as const,
+    advice: '',
+    code: 'slow-disk',
+  });
+  const found = [of('a:1', 'a:1: slow.'), of('b:1', 'b:1: slow.'), of('c:1', 'c:1: slower.')];
+  expect(merged(found).map(({ text }) => text)).toEqual(['a:1: slow. The same holds for b:1.', 'c:1: slower.']);
 });

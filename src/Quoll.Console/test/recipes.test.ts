@@ -116,6 +116,13 @@ test('a client holds the lock when all before it are gone', () => {
   ]);
 });
 
+test('the holders from before the path was deleted come first', () => {
+  expect(spans([change('delete', 0, 50), change('create', 0, 40), change('delete', 7, 30), change('create', 7, 10)])).toEqual([
+    ['0x7', 10, 30],
+    ['0x0', 40, 50],
+  ]);
+});
+
 test('a client that gives up before its turn has held nothing', () => {
   expect(
     spans([

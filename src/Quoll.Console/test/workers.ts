@@ -97,7 +97,7 @@ const ATTENTION = {
   },
 
   async service() {
-    const instance = (id: string, more: object) => ({ name: 'orders', id, port: 80, serviceType: 'STATIC', ...more });
+    const instance = (id: string, more: object) => ({ name: 'orders', id, port: 80, registrationTimeUTC: 1, ...more });
     await create('/registry', {
       '/orders': '',
       '/orders/1': instance('1', { address: '<b>a</b>', enabled: false }),

@@ -1,3 +1,4 @@
+using Quoll.Client;
 using Quoll.Recipes.Requests;
 
 namespace Quoll.Recipes.Discovery;
@@ -43,14 +44,24 @@ internal sealed record ServiceStatus(IReadOnlyList<ListedInstance> Instances)
         select $"{Count(state)} {state}");
 
     /// <summary>Like callers, this ignores the children that are not instances.</summary>
-    public static async Task<ServiceStatus> ReadAsync(IZnodeReads reads, string path) => new(
-    [
-        .. from child in await reads.GetChildrenAsync(path).ConfigureAwait(false)
-           let instance = InstanceJson.Read(child.Znode.Data)
-           where instance is not null
-           orderby instance.RegisteredAt, child.Znode.Stat.Czxid
-           select new ListedInstance(instance, child.Znode.Stat.EphemeralOwner),
-    ]);
+    /// <exception cref="NoAuthException">An ACL hides the service, or a child that may be an instance.</exception>
+    public static async Task<ServiceStatus> ReadAsync(IZnodeReads reads, string path)
+    {
+        var names = await reads.ListAsync(path).ConfigureAwait(false);
+        var children = await reads.GetChildrenAsync(path).ConfigureAwait(false);
+
+        // A client's list omits the children that have gone, and those that it may not read. Only the latter throw.
+        foreach (var omitted in names.Except(children.Select(child => ZnodePaths.NameOf(child.Path))))
+            await reads.GetAsync(ZnodePaths.Join(path, omitted)).ConfigureAwait(false);
+        return new(
+        [
+            .. from child in children
+               let instance = InstanceJson.Read(child.Znode.Data)
+               where instance is not null
+               orderby instance.RegisteredAt, child.Znode.Stat.Czxid
+               select new ListedInstance(instance, child.Znode.Stat.EphemeralOwner),
+        ]);
+    }
 
     private int Count(string state) => Instances.Count(each => each.State == state);
 }

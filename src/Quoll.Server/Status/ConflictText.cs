@@ -1,4 +1,5 @@
 using Quoll.Core;
+using Quoll.Protocol;
 using Quoll.Server.Config;
 
 namespace Quoll.Server.Status;
@@ -17,9 +18,8 @@ internal static class ConflictText
 
     public static string Of(long from, string why, ServerConfig config) =>
         $"this server does not follow the leader, because their histories conflict: {why}. "
-        + "The local data is unchanged. "
-        + "If this server has the history that you want to keep, the leader is the one to rejoin. "
-        + Command(from, config);
+        + "The local data is unchanged. To keep it, and discard the writes that only the other servers have, see "
+        + $"\"Histories that diverge\" in docs/operate/recovery.md. {Command(from, config)}";
 
     public static string OfTrees(long leader, ServerConfig config) =>
         $"this server follows server {leader}, but their data trees differ, and no server can tell which "
@@ -29,7 +29,9 @@ internal static class ConflictText
     private static string Command(long from, ServerConfig config)
     {
         var file = config.File is { } path ? Path.GetFullPath(path) : "zoo.cfg";
-        return "A rejoin moves the local files aside and copies the leader's data, so writes that exist only here are "
-            + $"lost. To give them up, run: quoll rejoin {ShellQuote.Quote(file)} --from {from}";
+        var host = config.Quorum.Self.Addresses[0].Host;
+        var here = $"server {config.Quorum.ServerId}{(HostAddresses.IsWildcard(host) ? "" : $" ({host})")}";
+        return $"To discard the writes that only {here} has, and copy the leader's data, run there: "
+            + $"quoll rejoin {ShellQuote.Quote(file)} --from {from}";
     }
 }

@@ -348,6 +348,9 @@ internal static class MetricTable
             "quoll_disk_free_bytes", MetricKind.Gauge, "bytes",
             "Free disk space for snapshots (label key=data) and for the transaction log (key=log).",
             s => s.Disks.Select(disk => (disk.Name, disk.Free))) with { InMntr = false },
+        HostRow.Labelled(
+            "quoll_disk_size_bytes", MetricKind.Gauge, "bytes", "Size of each of those disks.",
+            s => s.Disks.Select(disk => (disk.Name, disk.Size))) with { InMntr = false },
         HostRow.OwnGauge(
             "quoll_backup_age_seconds", "s", "Age of this server's last successful backup; absent if there is none.",
             s => (long?)s.BackupAge?.TotalSeconds),

@@ -41,7 +41,7 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
     public List<Finding> Run(DataDepth depth, CancellationToken stop)
     {
         if (checks.ReplacesHistory)
-            return [Finding.Warn("data-unchecked",
+            return [Finding.Warn(FindingKind.DataUnchecked,
                 "The data was not checked: a pending quoll rejoin or restore replaces it at the next start.", "")];
         try
         {
@@ -62,14 +62,14 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
         var caveat = isInUse
             ? "A server is running, so a file that it is still writing can look incomplete. Run the check again."
             : "";
-        List<Finding> findings = [.. report.Remarks.Select(text => Finding.Warn("start-warning",
+        List<Finding> findings = [.. report.Remarks.Select(text => Finding.Warn(FindingKind.StartWarning,
             $"A simulated start, which changed no files, reported: {text}", caveat))];
         if (state.MissingLog is { } missing)
-            findings.Add(Finding.Warn("missing-log",
+            findings.Add(Finding.Warn(FindingKind.MissingLog,
                 missing, "If started now, the server would copy all data from a leader first."));
         if (state.MissingWrite is { } write)
         {
-            findings.Add(Finding.Warn("missing-writes",
+            findings.Add(Finding.Warn(FindingKind.MissingWrites,
                 $"The files lack confirmed writes up to {write}: they are damaged, or were replaced by older ones.",
                 state.Floor is null ? Recover : $"The server starts. {MissingWritesText.Advice(config)}."));
         }
@@ -106,7 +106,7 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
             throw checks.Unusable("No space left for the first snapshot");
         if (state is { IsLost: true, Members: not null })
         {
-            return Finding.Warn("lost-data",
+            return Finding.Warn(FindingKind.LostData,
                 $"{_files.Snapshots} has an ensemble configuration but no data, so the server assumes that its disk "
                 + "was lost. It does not vote until a leader has sent it all data.",
                 "To begin a new ensemble instead, stop the server and delete "
@@ -117,7 +117,7 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
             return Finding.Ok($"{_files.Snapshots} has no data yet");
 
         // A member would copy the data from its leader. A standalone server would serve an empty tree.
-        return new Finding("empty-data",
+        return new Finding(FindingKind.EmptyData,
             config.Quorum.HasOthers || IsRunningServerEmpty ? Weight.Warning : Weight.Fault,
             $"{_files.Snapshots} has no data: the server running at the configured client port "
             + "keeps its data elsewhere.",
@@ -128,13 +128,13 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
     {
         if (!state.EndsWithRightDigest)
         {
-            return Finding.Fault("wrong-digest",
+            return Finding.Fault(FindingKind.WrongDigest,
                 $"The digest at {state.LastZxid} does not match the znodes: changes are missing or wrong.",
                 $"Check the other servers, too, and do not migrate from these files. {Recover}");
         }
 
         return state.Database.DigestsCompared == 0
-            ? Finding.Warn("no-digest",
+            ? Finding.Warn(FindingKind.NoDigest,
                 "The newest state was not checked against a digest: the files have none, or digests are disabled.", "")
             : Finding.Ok($"The digest at {state.LastZxid} matches the znodes");
     }
@@ -146,7 +146,8 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
             + $"the limit for the tree here is {limit / Megabyte} MB";
         return size < limit * TreeWatch.WarnsAt && !state.Database.IsOversized
             ? Finding.Ok(what)
-            : Finding.Warn("little-memory", $"{what}.", "Give the server more memory; see docs/operate/memory.md.");
+            : Finding.Warn(FindingKind.LittleMemory, $"{what}.",
+                "Give the server more memory; see docs/operate/memory.md.");
     }
 
     private static IEnumerable<Finding> CheckAcls(DataTree tree)
@@ -162,7 +163,7 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
         if (open.Count == 0)
             yield break;
         var paths = open.Take(MaxNamed).Select(node => Encoding.UTF8.GetString(tree.PathOf(node)));
-        yield return Finding.Warn("open-znodes",
+        yield return Finding.Warn(FindingKind.OpenZnodes,
             $"{Plural.Of(open.Count, "znode")} can be changed by anybody despite having a "
             + $"parent with a restricted ACL{(open.Count > MaxNamed ? ", such as" : ":")} {string.Join(", ", paths)}.",
             "A parent's ACL does not protect its children. Restrict the children's ACLs with quoll setAcl -R, and set "
@@ -180,7 +181,7 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
         }
         catch (FileNotFoundException e)
         {
-            return [Finding.Warn("history-unchecked",
+            return [Finding.Warn(FindingKind.HistoryUnchecked,
                 $"The older snapshots and logs were not checked: {e.FileName} was purged during the check.",
                 "Run the check again.")];
         }
@@ -188,7 +189,7 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
         {
             const string Effect =
                 "The server can start without these files, but quoll history and quoll restore need them.";
-            return [Finding.Fault("history-unusable",
+            return [Finding.Fault(FindingKind.HistoryUnusable,
                 $"The older transaction logs cannot be replayed: {e.Message}", Effect)];
         }
     }
@@ -203,12 +204,12 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
             + $"from {BackupPoint.TextOf(span.Began)} to {BackupPoint.TextOf(span.Ended)}: {digests}";
         return span.DigestMismatches == 0
             ? Finding.Ok(what)
-            : Finding.Warn("old-digest", $"{what}.",
+            : Finding.Warn(FindingKind.OldDigest, $"{what}.",
                 "A single mismatch can be harmless: an Apache leader sometimes logs a wrong digest. Many mismatches "
                 + "mean that the servers' data differs.");
     }
 
-    private static Finding DescribeGap(ReplayedSpan before, ReplayedSpan after) => Finding.Warn("log-gap",
+    private static Finding DescribeGap(ReplayedSpan before, ReplayedSpan after) => Finding.Warn(FindingKind.LogGap,
         $"The log has a gap between {before.Last} and the zxid of {Path.GetFileName(after.Snapshot)}.",
         "That is normal if a leader sent this snapshot. Otherwise a log file was lost. "
         + "The server does not need that file to start.");

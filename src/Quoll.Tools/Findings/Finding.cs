@@ -16,29 +16,26 @@ internal enum Weight
 }
 
 /// <summary>A result of a check. <c>quoll doctor</c> and the console show it.</summary>
-/// <param name="Code">Names the kind of finding for programs, because the texts may change.</param>
+/// <param name="Code">The code of its <see cref="FindingKind"/>. Another version may report an unknown one.</param>
 /// <param name="Weight">How much it matters.</param>
 /// <param name="What">What was found.</param>
 /// <param name="Advice">What the operator can do; empty if nothing is wrong.</param>
+[method: JsonConstructor]
 internal sealed record Finding(string Code, Weight Weight, string What, string Advice)
 {
-    public const string NotChecked = "not-checked";
-
-    /// <summary>Servers of 0.2.2185 and older send no code.</summary>
-    [JsonConstructor]
-    public Finding(Weight weight, string what, string advice, string code = "")
-        : this(code, weight, what, advice)
+    public Finding(FindingKind kind, Weight weight, string what, string advice)
+        : this(kind.Code(), weight, what, advice)
     {
     }
 
-    public static Finding Ok(string what) => new("ok", Weight.Good, what, "");
+    public static Finding Ok(string what) => new(FindingKind.Ok, Weight.Good, what, "");
 
     /// <summary>A finding that is no reason for a warning, but means that the view is partial.</summary>
-    public static Finding Skipped(string what) => new(NotChecked, Weight.Good, $"Not checked: {what}", "");
+    public static Finding Skipped(string what) => new(FindingKind.NotChecked, Weight.Good, $"Not checked: {what}", "");
 
-    public static Finding Warn(string code, string what, string advice) => new(code, Weight.Warning, what, advice);
+    public static Finding Warn(FindingKind kind, string what, string advice) => new(kind, Weight.Warning, what, advice);
 
-    public static Finding Fault(string code, string what, string advice) => new(code, Weight.Fault, what, advice);
+    public static Finding Fault(FindingKind kind, string what, string advice) => new(kind, Weight.Fault, what, advice);
 
     public override string ToString() => Weight switch
     {

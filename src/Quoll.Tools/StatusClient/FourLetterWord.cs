@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -23,12 +24,18 @@ internal readonly record struct WordAnswer(Contact Contact, string? Text, string
 internal sealed record FourLetterWord(Func<SslClientAuthenticationOptions>? Tls)
 {
     /// <summary>This is short, because each dead machine delays a survey by it.</summary>
-    public static readonly TimeSpan DefaultLimit = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan ShortLimit = TimeSpan.FromSeconds(2);
+
+    /// <summary>A server that has accepted the connection lives, and gets the time of any request.</summary>
+    public static readonly TimeSpan UsualLimit = TimeSpan.FromSeconds(10);
 
     private const int Max = 128 << 20;
 
     /// <summary>The time for the connection and the answer.</summary>
-    public TimeSpan Limit { get; init; } = DefaultLimit;
+    public TimeSpan Limit { get; init; } = UsualLimit;
+
+    /// <summary>The part of <see cref="Limit"/> that the connection may take.</summary>
+    public TimeSpan ConnectLimit { get; init; } = ShortLimit;
 
     /// <summary>
     /// The time for the lookup of a name, before <see cref="Limit"/> begins; null if that includes the lookup. By
@@ -42,25 +49,34 @@ internal sealed record FourLetterWord(Func<SslClientAuthenticationOptions>? Tls)
     /// <summary>Returns why the caller refuses the server after the handshake; null if it accepts the server.</summary>
     public Func<CancellationToken, Task<string?>>? AfterHandshake { get; init; }
 
+    public static string WhyLate(TimeSpan limit) =>
+        $"it accepted the connection, but timed out after {limit.TotalSeconds:0.###} s";
+
     /// <summary>Applies a user's timeout, if there is one. It includes the lookup.</summary>
     public FourLetterWord Within(TimeSpan? timeout) =>
-        timeout is { } limit ? this with { Limit = limit, LookupLimit = null } : this;
+        timeout is { } limit ? this with { Limit = limit, ConnectLimit = limit, LookupLimit = null } : this;
 
     /// <summary>Without a word, this only checks that the port accepts a connection.</summary>
     public async Task<WordAnswer> AskAsync(string server, string? word, CancellationToken stop)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        end.CancelAfter(LookupLimit ?? Limit);
+        end.CancelAfter(LookupLimit ?? ConnectLimit);
+        var began = Stopwatch.GetTimestamp();
         var (isConnected, isSecured, invalidity) = (false, false, default(string));
         try
         {
             var addresses = await Dialer.Resolve(HostOf(server), end.Token);
             if (LookupLimit is not null)
-                end.CancelAfter(Limit);
+            {
+                end.CancelAfter(ConnectLimit);
+                began = Stopwatch.GetTimestamp();
+            }
+
             await using var plain = await Dialer.ConnectToAsync(addresses, HostOf(server), PortOf(server), end.Token);
             if (word is null)
                 return new(Contact.Answered, "", "");
             isConnected = true;
+            end.CancelAfter(TimeSpan.FromTicks(Math.Max((Limit - Stopwatch.GetElapsedTime(began)).Ticks, 0)));
             await using var stream = await SecureAsync(plain, server, seen => invalidity = seen, end.Token);
             (isSecured, invalidity) = (Tls is not null, null);
             return AfterHandshake is not null && await AfterHandshake(end.Token) is { } refusal
@@ -131,8 +147,8 @@ internal sealed record FourLetterWord(Func<SslClientAuthenticationOptions>? Tls)
     {
         UnfinishedLookupException => (Contact.Unreached, e.Message),
         OperationCanceledException => isConnected
-            ? (Contact.Late, $"it accepted the connection, but timed out after {Limit.TotalSeconds:0.###} s")
-            : (Contact.Unreached, $"the connection timed out after {Limit.TotalSeconds:0.###} s"),
+            ? (Contact.Late, WhyLate(Limit))
+            : (Contact.Unreached, $"the connection timed out after {ConnectLimit.TotalSeconds:0.###} s"),
         _ when !isConnected => (Contact.Refused, e.Message),
         _ when TlsAlert.In(e) is { } alert =>
             (Contact.Rejected, $"it has refused this client's certificate or TLS settings ({alert})"),

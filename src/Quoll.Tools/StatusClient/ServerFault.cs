@@ -1,14 +1,16 @@
+using Quoll.Tools.Findings;
+
 namespace Quoll.Tools.StatusClient;
 
 /// <summary>A fault that a Quoll server reports while it keeps its role. No quorum can rely on that server.</summary>
-/// <param name="Code">The code of its finding.</param>
+/// <param name="Kind">The kind of its finding.</param>
 /// <param name="Line">The start of its line in <c>srvr</c>.</param>
 /// <param name="Metric">Its key in <c>mntr</c>, whose value is above 0 while it lasts.</param>
 /// <param name="Summary">The rest of a sentence that begins with the server.</param>
 /// <param name="Advice">What the operator can do.</param>
-internal sealed record ServerFault(string Code, string Line, string Metric, string Summary, string Advice)
+internal sealed record ServerFault(FindingKind Kind, string Line, string Metric, string Summary, string Advice)
 {
-    public static readonly ServerFault NoLease = new("no-lease", "Lease: ended", "zk_lease_ended",
+    public static readonly ServerFault NoLease = new(FindingKind.NoLease, "Lease: ended", "zk_lease_ended",
         "answers no requests, because it has lost contact with the quorum",
         "Check the other servers, and the network between them.");
 
@@ -16,9 +18,9 @@ internal sealed record ServerFault(string Code, string Line, string Metric, stri
     public static IReadOnlyList<ServerFault> All { get; } =
     [
         NoLease,
-        new("full-disk", "Disk: full", "zk_log_disk_full", "has a full disk",
+        new(FindingKind.FullDisk, "Disk: full", "zk_log_disk_full", "has a full disk",
             "Free some disk space. Writes need space in dataLogDir, and a change of leader needs space in dataDir."),
-        new("hung-disk", "Disk: hangs", "zk_log_disk_waits_ms", "acknowledges no writes, because its disk hangs",
-            "Check its storage."),
+        new(FindingKind.HungDisk, "Disk: hangs", "zk_log_disk_waits_ms",
+            "acknowledges no writes, because its disk hangs", "Check its storage."),
     ];
 }

@@ -1,5 +1,6 @@
 using Quoll.Core.Quorum;
 using Quoll.Server.Status;
+using Quoll.Tools.Backups;
 using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;
 
@@ -75,10 +76,10 @@ internal sealed class EnsembleState(
         if (FaultOf(server) is { } fault)
             yield return fault;
         foreach (var own in server.Faults)
-            yield return Finding.Fault(own.Code, $"{server.Name} {own.Summary}.", own.Advice);
+            yield return Finding.Fault(own.Kind, $"{server.Name} {own.Summary}.", own.Advice);
         foreach (var id in StrangersOf(server))
         {
-            yield return Finding.Warn("no-member",
+            yield return Finding.Warn(FindingKind.NoMember,
                 $"Server {id} follows {server.Name}, but is not in its member list.",
                 "Stop that server if you have removed it. If it is new, finish adding it.");
         }
@@ -87,7 +88,7 @@ internal sealed class EnsembleState(
             yield return links;
         if (server.Invalidity is { } invalidity)
         {
-            yield return Finding.Warn("invalid-certificate",
+            yield return Finding.Warn(FindingKind.InvalidCertificate,
                 $"{server.Name}: {invalidity}, so new TLS connections to it fail.",
                 "Check the clocks, and renew the certificate. For a folder of quoll init, use --renew.");
         }
@@ -107,7 +108,7 @@ internal sealed class EnsembleState(
 
     private static Finding? JudgeLinks(SurveyedServer server) => server.BrokenLinks.Count == 0
         ? null
-        : Finding.Warn("broken-link",
+        : Finding.Warn(FindingKind.BrokenLink,
             $"{server.Name} reports that {string.Join(", and ", server.BrokenLinks)}.",
             "The next election may need these connections. Check the firewalls of the election ports.");
 
@@ -138,20 +139,31 @@ internal sealed class EnsembleState(
         _ => "Check the address and the network. If the server is not running, read its log, and start it.",
     };
 
+    private string RestoresBeside(SurveyedServer refusing) => string.Concat(
+        from server in servers
+        where server == refusing || server.Leads
+        let zxid = server.Zxid
+        where zxid is not null
+        select RestoredDirectory.RestoredAt(new(zxid.Value)) is { } time
+            ? $"The data of {server.Name} was restored at about {time:yyyy-MM-dd HH:mm} UTC. "
+            : $"The data of {server.Name} shows no restore. ");
+
     private bool HasAnswered(long id) => servers.Any(server => server.Id == id && server.Role != ServerRole.Silent);
 
     private Finding? FaultOf(SurveyedServer server) => server switch
     {
         { Role: ServerRole.Silent, IsAsked: true } => Finding.Fault(
-            server.Contact == Contact.Late ? "late-answer" : "no-answer", SilenceOf(server)!, AdviceOnSilence(server)),
-        { Conflict: { } conflict } => Finding.Fault("conflict", $"{server.Name}: {conflict}", ConflictText.Advice),
+            server.Contact == Contact.Late ? FindingKind.LateAnswer : FindingKind.NoAnswer, SilenceOf(server)!,
+            AdviceOnSilence(server)),
+        { Conflict: { } conflict } => Finding.Fault(
+            FindingKind.Conflict, $"{server.Name}: {conflict}", RestoresBeside(server) + ConflictText.Advice),
         { Role: ServerRole.None } when HasQuorum == true =>
-            Finding.Fault("not-joined", $"{server.Name} has not joined the quorum.",
+            Finding.Fault(FindingKind.NotJoined, $"{server.Name} has not joined the quorum.",
                 server.Id is { } own && LeadersMembers?.Members.ContainsKey(own) == false
                     ? "The leader's member list has no such server. Stop it if you have removed it."
                     : "If this continues, see its log for the reason."),
         { Id: { } id } when ensemble?.Members.ContainsKey(id) == false =>
-            Finding.Warn("no-member", $"{server.Name} is not in the ensemble configuration.",
+            Finding.Warn(FindingKind.NoMember, $"{server.Name} is not in the ensemble configuration.",
                 "Add the server to the ensemble, or stop it."),
         _ => null,
     };

@@ -14,6 +14,9 @@ internal sealed record Headline(
 
     private const string Partial = "Serving with a quorum. Not all members can be queried, so this view is partial.";
 
+    private const string Reduced =
+        "Serving with a quorum, but not with all servers. Others cannot be queried, so this view is partial.";
+
     /// <summary>Too few voters answer to confirm the quorum. Not public, so that it stays out of the JSON.</summary>
     internal bool IsUnconfirmed { get; private init; }
 
@@ -50,9 +53,13 @@ internal sealed record Headline(
         if (servers.Any(server => server.Role == ServerRole.Standalone))
             return Fault("These servers are not one ensemble: at least one is standalone.");
         if (ensemble is null)
-            return Ok("Serving with a quorum. The members are unknown, so this view may be partial.");
+        {
+            const string Text = "Serving with a quorum. The members are unknown, so this view may be partial.";
+            return servers.Any(IsDown) ? Warn(Text) : Ok(Text);
+        }
+
         if (servers.Any(IsUnknown) || VotersIn(servers, ensemble) is not { } voters)
-            return Ok(Partial);
+            return servers.Any(IsDown) ? Warn(Reduced) : Ok(Partial);
 
         // A voter with a full disk counts here, because it still serves clients. Its fault is a separate warning.
         return new VoterTally(ensemble, voters, links).MayFail switch
@@ -76,6 +83,8 @@ internal sealed record Headline(
     private static Headline Fault(string text) => new(Weight.Fault, text);
 
     private static bool IsUnknown(SurveyedServer server) => server is { IsAsked: false, HasRole: false };
+
+    private static bool IsDown(SurveyedServer server) => server is { IsAsked: true, HasRole: false };
 
     private static Headline WithoutService(IReadOnlyList<SurveyedServer> servers, EnsembleConfig? ensemble)
     {

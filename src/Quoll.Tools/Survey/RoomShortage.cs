@@ -14,7 +14,7 @@ internal sealed record RoomShortage(long Id, long Connections, long Room, IReadO
     private const string ByKey = "maxCnxns";
     private const string ByMemory = "memory";
 
-    public Finding Finding => Finding.Warn("no-room",
+    public Finding Finding => Finding.Warn(FindingKind.NoRoom,
         $"Server {Id} has {Plural.Of(Connections, "connection")}, but the other servers that answer have room for "
         + $"only {Room} more (limited by {string.Join(" and ", Limits)}).",
         $"If server {Id} stops, the clients that do not fit can lose their sessions. "

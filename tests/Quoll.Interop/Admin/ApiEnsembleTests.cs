@@ -1,3 +1,4 @@
+using System.Net.NetworkInformation;
 using System.Text.Json;
 using Quoll.Client;
 using Quoll.Interop.Ensembles;
@@ -82,6 +83,12 @@ public sealed class ApiEnsembleTests : IAsyncLifetime
     {
         Second.Suspend();
         await UntilUnaskedAsync(Second, "it accepted the connection, but timed out after 2 s");
+        var queued = QueuedAt(Second);
+        for (var look = 0; look < 3; look++)
+            await UntilUnaskedAsync(Second, "it accepted the connection, but timed out after 2 s");
+
+        // A question ends after 30 s, so a slow machine may have asked one more.
+        Assert.InRange(QueuedAt(Second), 1, queued + 1);
         Second.Resume();
 
         await FindAsync("ensemble", "servers", each => Text(each, "server") == Second.Address);
@@ -127,4 +134,9 @@ public sealed class ApiEnsembleTests : IAsyncLifetime
             async () => (answer = await _api.GetAsync(question)).GetProperty(list).EnumerateArray().Any(isWanted), () => $"{answer}");
         return answer.GetProperty(list).EnumerateArray().First(isWanted);
     }
+
+    // A paused server accepts no connection, so each one that its port has ever got is still listed.
+    private static int QueuedAt(ServerProcess server) => IPGlobalProperties.GetIPGlobalProperties()
+        .GetActiveTcpConnections()
+        .Count(each => each.LocalEndPoint.Port == server.Port && each.State != TcpState.TimeWait);
 }

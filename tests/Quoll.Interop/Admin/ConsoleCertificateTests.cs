@@ -44,7 +44,7 @@ public sealed class ConsoleCertificateTests(ConsoleCopy copy) : IAsyncDisposable
         using var end = new CancellationTokenSource();
         var reads = ReadAsync(app, "/app/hot", end.Token);
 
-        await OpenAsync("servers", "3 servers, all configured alike");
+        await OpenAsync("servers", "3 servers, alike in their shared settings");
         var overview = await OpenAsync("overview", "can lose one more server", "3 of 3 voters up", "Requests/s");
         Assert.DoesNotContain(Partial, overview, Ordinal);
         Assert.All(await OpenPagesOfClientsAsync(app), page => Assert.DoesNotContain(Partial, page, Ordinal));

@@ -159,6 +159,5 @@ public sealed class FormerMemberTests : IAsyncDisposable
 
     private async Task<string[]> EntriesAsync() => (await AsAdminAsync("quoll config | grep ^server")).Split('\n');
 
-    private Task<string> AsAdminAsync(string script) =>
-        _ensemble.RunAsAsync("admin", Regex.Replace(script, "quoll (doctor|reconfig)", "$0 --timeout=10s"));
+    private Task<string> AsAdminAsync(string script) => _ensemble.RunAsAsync("admin", script);
 }

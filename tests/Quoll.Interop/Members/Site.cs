@@ -147,7 +147,7 @@ internal sealed class Site(ServerKind kind = ServerKind.Quoll) : ServerGroup
     public Task<string[]> QuollAsync(string[] words) => new QuollShell(this[1].Address).DoAsync(words);
 
     public Task RejoinAsync(int number, int from, params string[] options) =>
-        QuollAsync(["rejoin", this[number].ConfigFile, "--from", $"{from}", .. options]);
+        QuollAsync(["rejoin", this[number].ConfigFile, "--from", $"{from}", "--yes", .. options]);
 
     /// <summary>The names that a standalone server finds in the one folder that this server has set aside.</summary>
     public async Task<string> NamesAsideAsync(int number)

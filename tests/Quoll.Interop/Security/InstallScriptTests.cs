@@ -110,6 +110,41 @@ public sealed class InstallScriptTests
         """);
 
     [Fact]
+    public Task No_option_installs_a_certificate_that_would_not_start_or_that_peers_refuse() => RunAsync("""
+        cp -r prod older
+        issue() {
+          openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key -subj /CN=server.1 \
+            -addext basicConstraints=CA:false -addext subjectAltName=IP:127.0.0.1 "$@" > certificate
+          cat key certificate > older/servers/127.0.0.1/server.pem
+        }
+        issue -CA prod/ca.pem -CAkey prod/ca.key -addext extendedKeyUsage=serverAuth
+        (home=older/servers/127.0.0.1; refuses --renew 'without clientAuth')
+        issue
+        (home=older/servers/127.0.0.1; refuses --renew 'would refuse this certificate')
+
+        quoll init prod --change-ca begin
+        works --update
+        issue -CA older/ca.pem -CAkey older/ca.key
+        (home=older/servers/127.0.0.1; refuses --renew 'a CA that this folder has never had')
+
+        cp older/servers/127.0.0.1/server.pem etc
+        quoll init prod --renew
+        quoll init prod --change-ca finish
+        refuses --update 'would refuse this certificate'
+        """);
+
+    [Fact]
+    public Task A_renewal_names_a_client_that_a_merge_has_dropped_from_the_list() => RunAsync("""
+        cp prod/init.cfg other.cfg
+        quoll init prod --clients search
+        cp other.cfg prod/init.cfg
+        cp prod/clients/search/client.pem old.pem
+        quoll init prod --renew 2>&1 | grep 'Skipped .*/clients/search'
+        quoll init prod --renew --clients search
+        if cmp old.pem prod/clients/search/client.pem; then exit 1; fi
+        """);
+
+    [Fact]
     public Task Lists_from_Windows_are_merged_or_refused_with_the_cause() => RunAsync("""
         list=revoked-certificates
         quoll init prod --revoke app
@@ -124,6 +159,8 @@ public sealed class InstallScriptTests
         cp etc/$list merged
         iconv -f UTF-8 -t UTF-16 clean > $home/$list
         for mode in --renew --update --replace; do refuses $mode 'or the file is not UTF-8'; done
+        tr '\n' '\r' < clean > $home/$list
+        refuses --renew 'carriage return alone'
         for typo in CN=typo '2030-01-31T12:00:00 CN=x' '2030-31-01T12:00:00Z CN=x' '2030-01-31T12:00:00Z CN=\374'; do
           { cat clean; printf "$typo\n"; } > $home/$list
           refuses --renew 'line 3 is neither'

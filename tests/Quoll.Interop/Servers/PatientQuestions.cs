@@ -13,5 +13,5 @@ internal static class PatientQuestions
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     public static Task<SurveyedServer> AskAsync(string server, Func<SslClientAuthenticationOptions>? tls) =>
-        new ServerQuestions(new FourLetterWord(tls) { Limit = Limit }).AskStateAsync(server, CancellationToken.None);
+        new ServerQuestions(new FourLetterWord(tls).Within(Limit)).AskStateAsync(server, CancellationToken.None);
 }

@@ -84,6 +84,7 @@ public sealed class LateOrDeadTests : IDisposable
         const string Limit = "12500ms", Late = "it accepted the connection, but timed out after 12.5 s";
         await Task.WhenAll(
             AssertSaysAsync(shell, ["health", "--timeout", Limit], 1, Late),
+            AssertSaysAsync(shell, ["status"], 1, "it accepted the connection, but timed out after 10 s"),
             AssertSaysAsync(shell, ["status", "--timeout", Limit], 1, Late),
             AssertSaysAsync(shell, ["doctor", "--timeout", Limit], 1, Late),
             AssertSaysAsync(shell, ["doctor", "--timeout", Limit, "-o", "json"], 1, "\"late-answer\""),
@@ -93,6 +94,19 @@ public sealed class LateOrDeadTests : IDisposable
 
         await AssertSaysAsync(shell, ["doctor", "-o", "json"], 1, "\"no-answer\"");
         await shell.DoAsync("restore", Backups, "--to", _files.File("new"));
+    }
+
+    [Fact]
+    public async Task A_member_that_serves_is_not_emptied_unasked()
+    {
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Of(3));
+        var first = ensemble.Servers[0];
+        var shell = new QuollShell(first.Address);
+        await shell.DoAsync("create", "/a");
+
+        await AssertSaysAsync(shell, ["rejoin", first.ConfigFile, "--from", "3"], 2, "serves the ensemble's data");
+
+        Assert.Empty(Directory.GetDirectories(first.VersionDirectory));
     }
 
     [Fact]

@@ -10,9 +10,6 @@ internal sealed class QuollShell(string address)
 {
     public string Address => address;
 
-    /// <summary>Commands wait 10 s instead of 2 s for a server's state, unless they have a timeout.</summary>
-    public bool IsPatient { get; init; } = true;
-
     /// <summary>Runs a command. The output includes errors.</summary>
     public async Task<(int Code, string[] Printed)> RunAsync(params string[] command)
     {
@@ -61,10 +58,8 @@ internal sealed class QuollShell(string address)
 
     private ClientProgram Start(string[] command, string editor)
     {
-        // These wait only 2 s for a server's state. For requests, 10 s is the default.
-        var asksForStates = command is ["status" or "doctor" or "health" or "top" or "sessions", ..]
-            or ["leader" or "balance" or "reconfig" or "replace", ..];
-        if (IsPatient && asksForStates && !command.Any(IsTimeout))
+        // A probe waits only 2 s.
+        if (command is ["health", ..] && !command.Any(IsTimeout))
             command = [.. command, "--timeout=10s"];
         var start = new ProcessStartInfo("/bin/sh", ["-c", "exec \"$0\" \"$@\" 2>&1", ServerCommand.QuollProgram, .. command]);
         start.Environment["QUOLL_SERVER"] = address;

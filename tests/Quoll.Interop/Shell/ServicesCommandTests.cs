@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Quoll.Client;
-using Quoll.Interop.Clients;
+using Quoll.Interop.Recipes;
 using Quoll.Interop.Servers;
 using Quoll.Recipes;
 using static Quoll.Interop.Shell.WorkerCommandTests;
@@ -44,7 +44,7 @@ public sealed class ServicesCommandTests
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
         using var curator = CuratorProgram.Start("CuratorNeighbour.java", server.Address);
         await curator.ExpectAsync("registered");
-        Run(server, "quoll create /services/hidden '' ip:10.0.0.1:cdrwa").Success();
+        Run(server, "quoll create /services/hidden && quoll create /services/hidden/1 '' ip:10.0.0.1:cdrwa").Success();
 
         var all = Run(server, "quoll services");
 

@@ -372,7 +372,12 @@ public sealed class WorkerCommandTests
     // Without a log, the failures that the tests cause would go to standard error.
     internal static async Task<ZooKeeperClient> ConnectAsync(ServerProcess server) =>
         await ZooKeeperClient.ConnectAsync(
-            new() { ConnectionString = server.Address, LoggerFactory = NullLoggerFactory.Instance }, Token);
+            new ZooKeeperClientOptions
+            {
+                ConnectionString = server.Address,
+                LoggerFactory = NullLoggerFactory.Instance,
+            },
+            Token);
 
     private static string TextOf(WorkItem item) => Encoding.UTF8.GetString(item.Data.Span);
 

@@ -1,5 +1,7 @@
 using System.Text.Json;
 using Quoll.Admin.Shapes;
+using Quoll.Cli;
+using Quoll.Cli.Members;
 using Quoll.Core.Quorum;
 using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;
@@ -9,6 +11,9 @@ namespace Quoll.Tests.Admin;
 
 public class OverviewTests
 {
+    private static readonly EnsembleConfig Three = EnsembleConfig.Parse(
+        "server.1=zk1:2888:3888\nserver.2=zk2:2888:3888\nserver.3=zk3:2888:3888\nversion=0")!;
+
     [Theory]
     [InlineData("leader follower follower", "ok Serving with a quorum, and can lose one more server.")]
     [InlineData("leader follower silent", "warn Serving. If one more voter fails, the quorum is lost.")]
@@ -47,6 +52,53 @@ public class OverviewTests
 
         Assert.Equal(new Headline(Weight.Warning, $"zk1:2181 {trouble}."), Headline.Of([server], null));
     }
+
+    [Fact]
+    public void A_dead_server_is_a_warning_also_beside_one_that_cannot_be_asked()
+    {
+        SurveyedServer[] servers =
+        [
+            Tools.OwnReports.InRole("zk1:2181", 1, ServerRole.Follower),
+            new("zk2:2181", Contact.Late) { Id = 2, IsAsked = false },
+            new("zk3:2181", Contact.Unreached) { Id = 3 },
+        ];
+
+        Assert.Equal(Weight.Warning, Headline.Of(servers, Three).Weight);
+    }
+
+    [Theory]
+    [InlineData(false, "The ensemble has no leader.")]
+    [InlineData(true, "No server that answers is the leader. zk3:2181 does not answer: late.")]
+    public void Only_the_answers_of_all_members_show_that_none_leads(bool isLate, string expected)
+    {
+        var members = Three.Members.Keys.ToDictionary(id => id, id => SurveyedServer.Parse($"zk{id}:2181", "no role"));
+        if (isLate)
+            members[3] = new("zk3:2181", Contact.Late, "late");
+
+        Assert.Equal(expected, Assert.Throws<ShellException>(() => LeaderCommand.LeaderIn(members, Three)).Message);
+    }
+
+    [Fact]
+    public void A_conflict_says_which_side_was_restored()
+    {
+        var restored = new DateTimeOffset(2027, 1, 9, 14, 5, 0, TimeSpan.Zero);
+        var epoch = (long)(restored - new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero)).TotalSeconds;
+        var state = new EnsembleState([
+            SurveyedServer.Parse("zk1:2181", $"Mode: leader\nZxid: 0x{epoch + 2:x}00000007"),
+            SurveyedServer.Parse("zk2:2181", "Conflict: it stays out\nZxid: 0x500000009"),
+        ]);
+
+        Assert.StartsWith(
+            "The data of zk1:2181 was restored at about 2027-01-09 14:05 UTC. The data of zk2:2181 shows no restore.",
+            Assert.Single(state.Findings).Finding.Advice, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("client")]
+    [InlineData("quorum")]
+    public void An_unusable_certificate_is_a_finding_at_each_port(string port) => Assert.Equal(
+        "unusable-certificate",
+        Assert.Single(NumberRules.Judge("zk1", new([($"zk_{port}_certificate_faults", 1.0)]))).Code);
 
     [Fact]
     public void Servers_that_cannot_be_asked_are_no_fault()

@@ -67,10 +67,13 @@ public sealed class WorkReaderTests : ApiScratch
     [Fact]
     public async Task A_service_is_listed_by_its_instances_and_after_the_last_one_has_gone()
     {
-        const string Instance = """{"name":"a","id":"1","address":"h","port":80,"serviceType":"STATIC"}""";
-        await CreateAsync(Instance, "/registry/a/1", "/services/b/1");
-        await CreateAsync("", "/registry/a/note", "/services/unused");
+        const string Instance = """{"name":"a","id":"1","address":"h","port":80,"registrationTimeUTC":1}""";
+        var container = new CreateOptions { Mode = CreateMode.Container, CreatesParents = true };
+        await Ann.CreateAsync("/services/b", "", container);
+        await CreateAsync(Instance, "/registry/a/1", "/services/b/1", "/services/plain/1");
+        await CreateAsync("""{"serviceType":"ClusterIP"}""", "/registry/a/note", "/config/billing");
         await Ann.DeleteAsync("/services/b/1");
+        await Ann.DeleteAsync("/services/plain/1");
 
         var list = (await GetAsync("find-work"))["work"]!.AsArray();
 
@@ -78,6 +81,19 @@ public sealed class WorkReaderTests : ApiScratch
         Assert.Equal("1 serving", (string?)list[0]!["service"]!["states"]);
         Assert.Equal("noInstances", (string?)list[1]!["alerts"]![0]!["name"]);
         Assert.Equal("h:80", (string?)(await GetAsync("work/registry/a"))["instances"]![0]!["address"]);
+    }
+
+    [Fact]
+    public async Task Services_beyond_the_limit_hide_no_queue()
+    {
+        await CreateAsync("""{"name":"a","id":"1","registrationTimeUTC":1}""", "/a/1", "/b/1");
+        await CreateAsync("", "/mail/entries", "/mail/taken");
+        await CreateAsync("""{"name":"a","id":"1","registrationTimeUTC":1}""", "/y/1", "/z/1");
+
+        var list = await GetAsync("find-work?limit=1");
+
+        Assert.True((bool)list["more"]!);
+        Assert.Equal(["queue", "service"], list["work"]!.AsArray().Select(work => (string?)work!["kind"]).Order());
     }
 
     private async Task AssertRefusedAloneAsync(string reason)

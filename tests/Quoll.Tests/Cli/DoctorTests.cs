@@ -223,7 +223,7 @@ public class DoctorTests
 
         Assert.Contains($"outstanding_requests > {NumberRules.MaxOutstanding}\n", alerts, StringComparison.Ordinal);
         Assert.Contains($"quoll_disk_free_bytes < {NumberRules.MinFreeSpace:0e0} ", alerts, StringComparison.Ordinal);
-        Assert.Contains($">= {NumberRules.MinFreeShare} * disk_size_bytes", alerts, StringComparison.Ordinal);
+        Assert.Contains($">= {NumberRules.MinFreeShare} * quoll_disk_size_bytes", alerts, StringComparison.Ordinal);
     }
 
     private static SurveyedServer Member(int id, ServerRole role) => Tools.OwnReports.InRole($"zk{id}", id, role);

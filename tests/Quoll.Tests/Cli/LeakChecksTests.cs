@@ -38,7 +38,7 @@ public sealed class LeakChecksTests
     [Fact]
     public void An_older_server_does_not_hide_what_a_newer_one_finds_in_the_tree()
     {
-        var finding = Finding.Warn("many-children", "/tasks has too many children.", "");
+        var finding = Finding.Warn(FindingKind.ManyChildren, "/tasks has too many children.", "");
         var state = new EnsembleState([Reporting(), Reporting(finding), Reporting(finding)]);
 
         Assert.Equal(finding, Assert.Single(state.Findings).Finding);

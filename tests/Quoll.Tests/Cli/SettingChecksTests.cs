@@ -75,7 +75,7 @@ public sealed class SettingChecksTests
     {
         var older = Member(2) with { Answer = Member(2).Answer with { TrustedCas = null } };
 
-        Assert.True(Assert.Single(Compare(BackedUp(1, 99 * Hour), older)).Code == Finding.NotChecked);
+        Assert.Equal("not-checked", Assert.Single(Compare(BackedUp(1, 99 * Hour), older)).Code);
     }
 
     [Theory]

@@ -1,11 +1,14 @@
+using System.ComponentModel;
+using System.Reflection;
 using Quoll.Server.Config;
 using Quoll.Server.Status;
 using Quoll.Tests.Server.Config;
+using Quoll.Tools.Findings;
 using static Quoll.Tests.Docs.GeneratedTables;
 
 namespace Quoll.Tests.Docs;
 
-/// <summary>The <see cref="GeneratedTables"/> of keys, metrics and four-letter words.</summary>
+/// <summary>The <see cref="GeneratedTables"/> of keys, metrics, four-letter words and findings.</summary>
 public sealed class ServerReferenceTests : ConfigScratch
 {
     [Fact]
@@ -56,6 +59,17 @@ public sealed class ServerReferenceTests : ConfigScratch
             select new[] { Code(word.Name), word.Prints, byDefault, withoutQuorum };
 
         Check("four-letter-words.md", ("words", Table(["word", "prints", "open by default", "without quorum"], rows)));
+    }
+
+    [Fact]
+    public void The_page_has_all_findings()
+    {
+        var rows =
+            from kind in Enum.GetValues<FindingKind>()
+            let meaning = typeof(FindingKind).GetField($"{kind}")!.GetCustomAttribute<DescriptionAttribute>()!
+            select new[] { Code(kind.Code()), meaning.Description };
+
+        Check("findings.md", ("findings", Table(["code", "meaning"], rows)));
     }
 
     private static string NamesOf(IEnumerable<ConfigKey> keys) =>

@@ -191,6 +191,25 @@ public sealed class PartitionStatusTests : PartitionScene
     }
 
     [Fact]
+    public async Task Trouble_that_a_quota_keeps_out_is_an_alert_until_its_report_fits()
+    {
+        var fails = new TaskCompletionSource();
+        Start("a", 2, (lease, token) => fails.Task.IsCompleted
+            ? FailsAsync(lease, token)
+            : fails.Task.WaitAsync(token), Client);
+        Pass(2);
+        await LimitZnodesAsync(Path, 0);
+
+        fails.SetException(new IOException());
+        Pass(100);
+        Assert.Equal(["unreported"], (await StatusAsync()).Alerts);
+        await LimitZnodesAsync(Path, 100);
+        Pass(90);
+
+        Assert.Equal(["failing"], (await StatusAsync()).Alerts);
+    }
+
+    [Fact]
     public async Task Damaged_znodes_name_no_partitions()
     {
         await Admin.PutAsync($"{Path}/assignment", "2000000000\n0-1999999999 1-a\n");

@@ -19,7 +19,7 @@ public sealed class ServerHealthTests
     {
         var server = SurveyedServer.Parse("zk1:2181", srvr);
 
-        Assert.Equal((state, isReady), ($"{server.Role} {server.Fault?.Code}".Trim(), server.IsReady));
+        Assert.Equal((state, isReady), ($"{server.Role} {server.Fault?.Kind.Code()}".Trim(), server.IsReady));
     }
 
     [Fact]

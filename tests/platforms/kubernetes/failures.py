@@ -45,7 +45,7 @@ def dead_node(zk: Release) -> None:
 def partition(zk: Release) -> None:
     """The leader's node is cut off until Kubernetes notices, and is then drained."""
     zk.install(MANY_SESSIONS)
-    with Witnesses(zk) as witnesses:
+    with Witnesses(zk, zk.block("headless:2181").strip()) as witnesses:
         node = zk.variables["NODE"] = node_of_leader(zk, 2)
         zk.cluster.cut_off(node)
         zk.await_ready(0, 1)
@@ -61,31 +61,24 @@ def partition(zk: Release) -> None:
 def all_pods(zk: Release) -> None:
     """After an upgrade from the last release, all pods are deleted at once."""
     zk.run(f'helm install zk "$RELEASED_CHART" {IMAGE} {MANY_SESSIONS} --wait')
-    # The last release's notes name the Service.
-    with Witnesses(zk) as witnesses:
+    with Witnesses(zk, zk.block("headless:2181").strip()) as witnesses:
         zk.upgrade("")
         witnesses.check()
-    zk.inside(0, "for name in $(quoll ls / | grep -oE '(java|kazoo|dotnet)[0-9]+'); do echo delete /$name; done | quoll shell")
-    zk.inside(0, "quoll deleteall /locks")
-    with Witnesses(zk) as witnesses:
         before = zk.servers()
         zk.run("kubectl delete pods --wait=false --selector app.kubernetes.io/component=server")
         for pod in before.values():
             zk.await_replacement(pod)
         # Clients give up their sessions if DNS keeps the old addresses for longer than their timeout.
-        written = witnesses.written()
-        witnesses.assert_stored(written)
-        witnesses.await_writes()
         witnesses.assert_stored(witnesses.written())
         for witness in witnesses.all:
             witness.assert_one_holder()
-            print(f"all pods deleted, {witness.name}: pause of {witness.longest_pause():.1f} s, {set(witness.events)}")
+            print(f"all pods deleted, {witness.name}: {sorted(set(witness.events))}")
 
 
 def large_restore(zk: Release) -> None:
     """Restores a snapshot of 200 MB. A damaged copy replaces nothing."""
     zk.install(f"{zk.backup_options()} {MANY_SESSIONS} --set resources.limits.memory=1Gi")
-    zk.inside(0, "quoll create /large; for i in {1..200}; do head -c 1000000 /dev/urandom | quoll put /large/$i -; done")
+    zk.inside(0, "for i in {1..200}; do head -c 1000000 /dev/urandom | quoll put /large/$i -; done")
     digest = "for i in 1 100 200; do quoll get /large/$i -b; done | sha256sum"
     with Witnesses(zk) as witnesses:
         saved, expected = witnesses.written(), zk.inside(0, digest)

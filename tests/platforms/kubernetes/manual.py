@@ -9,7 +9,8 @@ PAGES = Path(__file__).resolve().parents[3] / "docs/operate"
 class Manual:
     def __init__(self) -> None:
         text = "".join(page.read_text() for page in PAGES.glob("kubernetes*.md"))
-        self._blocks = [textwrap.dedent(block) for block in re.findall(r"(?ms)^ *```(?:sh|yaml)\n(.*?)^ *```$", text)]
+        blocks = re.findall(r"(?ms)^ *```(?:sh|yaml|text)\n(.*?)^ *```$", text)
+        self._blocks = [textwrap.dedent(block) for block in blocks]
         self.unused = set(self._blocks)
 
     def block(self, part: str) -> str:

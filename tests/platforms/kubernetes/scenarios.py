@@ -262,8 +262,10 @@ def console(zk: Release) -> None:
     def overview() -> Json:
         return json.loads(zk.follow("api/v1/overview"))
 
-    def roles() -> list[str]:
-        return sorted(server["role"] for server in overview()["servers"] if server["isAsked"])
+    def shows_all_roles() -> bool:
+        healthy.update(overview())
+        roles = sorted(server["role"] for server in healthy["servers"] if server["isAsked"] and not server["why"])
+        return roles == ["follower", "follower", "leader"]
 
     issue(zk, "old")
     issue(zk, "foreign")
@@ -276,8 +278,8 @@ def console(zk: Release) -> None:
     zk.variables["NAMESPACE"] = zk.namespace
     subprocess.Popen(["kubectl", "port-forward", "zk-quoll-0", "8080"], env=zk.variables, stdout=subprocess.DEVNULL)
     until("the port is forwarded", lambda: zk.run("ss --listening --tcp --no-header sport 8080"))
-    until("the console shows all roles", lambda: roles() == ["follower", "follower", "leader"])
-    healthy = overview()
+    healthy: Json = {}
+    until("the console shows all roles", shows_all_roles)
     assert healthy["headline"]["text"] == "Serving with a quorum, and can lose one more server.", healthy
     assert all(server["znodes"] and server["uptimeMs"] for server in healthy["servers"]), healthy
 

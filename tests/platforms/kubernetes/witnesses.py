@@ -1,10 +1,12 @@
 """
-Clients in Java, kazoo and .NET that run beside the cluster, with the address in the chart's notes and sessions of 30 s.
+Clients in Java, kazoo and .NET that run beside the cluster, with sessions of 30 s. By default, they use the
+address in the chart's notes.
 Each has two sessions that contend for a lock, and creates znodes in one. It prints "holds NAME", "lost NAME",
 "expired NAME", "wrote ZNODE" and "unconfirmed ZNODE".
 """
 
 import itertools
+import os
 import re
 import subprocess
 import time
@@ -18,11 +20,16 @@ JARS = "curator-recipes curator-framework curator-client zookeeper zookeeper-jut
 
 
 class Witness:
-    def __init__(self, name: str, command: list[str]) -> None:
+    def __init__(self, name: str, command: list[str], release: Release) -> None:
         self.name = name
         self.written: dict[str, float] = {}
         self.events: list[str] = []
-        self.process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
+        # As in a pod of the namespace.
+        names = {"LOCALDOMAIN": f"{release.namespace}.svc.cluster.local cluster.local", "RES_OPTIONS": "ndots:5"}
+        with open(release.cluster.logs / release.namespace / "witnesses.log", "a") as log:
+            self.process = subprocess.Popen(
+                command, env=os.environ | names, stdout=subprocess.PIPE, stderr=log, text=True
+            )
         background(self._listen)
 
     def await_writes(self) -> None:
@@ -48,19 +55,20 @@ class Witness:
 
 
 class Witnesses:
-    def __init__(self, release: Release) -> None:
-        self._release = release
+    def __init__(self, release: Release, servers: str | None = None) -> None:
+        self._release, self._servers = release, servers
 
     def __enter__(self) -> "Witnesses":
         self._release.await_names()
-        servers = self._release.address()
+        servers = self._servers or self._release.address()
         jars = ":".join(f"/usr/share/java/{jar}.jar" for jar in JARS.split())
         programs = self._release.variables["PROGRAMS"]
-        self.all = [
-            Witness("Java", ["java", "-XX:TieredStopAtLevel=1", "-cp", jars, f"{SOURCES}/Witness.java", servers]),
-            Witness("kazoo", ["/usr/bin/python3", "-Bu", f"{SOURCES}/witness.py", servers]),
-            Witness(".NET", ["dotnet", f"{programs}/witness/witness.dll", servers]),
-        ]
+        commands = {
+            "Java": ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", jars, f"{SOURCES}/Witness.java"],
+            "kazoo": ["/usr/bin/python3", "-Bu", f"{SOURCES}/witness.py"],
+            ".NET": ["dotnet", f"{programs}/witness/witness.dll"],
+        }
+        self.all = [Witness(name, [*command, servers], self._release) for name, command in commands.items()]
         self.await_writes()
         until("each lock has a holder", lambda: all(witness.events for witness in self.all))
         return self

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { Overview, Server } from '../answers';
 import { Charts } from '../charts';
-import { roleOf } from '../ensemble';
+import { roleOf, merged } from '../ensemble';
 import { useIsSeen } from '../firstSight';
 import { behind, lineOf, rate, type Sample } from '../history';
 import { RecentEvents } from '../events';
@@ -84,11 +84,12 @@ export function OverviewPage({ answer, history, isSilent }: Props) {
 function Findings({ data }: { data: Overview }) {
   const [isOpen, open] = useState(false),
     most = 3,
-    hidden = data.findings.length - most;
+    findings = merged(data.findings),
+    hidden = findings.length - most;
   if (!data.findings.length) return null;
   return (
     <ul class="findings" aria-label="What needs attention">
-      {data.findings.slice(0, isOpen ? undefined : most).map(finding => (
+      {findings.slice(0, isOpen ? undefined : most).map(finding => (
         <li key={finding.server + finding.text}>
           <span class={`mark ${finding.weight}`} role="img" aria-label={finding.weight === 'fault' ? 'Fault' : 'Warning'} />
           <span>

@@ -31,6 +31,7 @@ import { TakeAway, TakeAwayByCommand } from '../write/takeAway';
 import { whenWriting } from '../writing';
 
 const MANY = 50;
+const ASIDE = 'No instance of the job stands for election now. After a failed run, an instance steps aside for ten seconds.';
 
 /** Who holds it, who waits, who is there? */
 export function RecipesPage({ path, servers, isReadOnly }: { path: string; servers: Server[]; isReadOnly: boolean }) {
@@ -42,7 +43,7 @@ export function RecipesPage({ path, servers, isReadOnly }: { path: string; serve
     all = data?.recipes ?? [],
     work = found.data?.work ?? [];
   // The election of a failing job looks healthy, so the job stands for it.
-  // A service's status has more than its recipe.
+  // A service's page shows its status and its recipe.
   const listed = all.filter(recipe => !work.some(one => (one.kind === 'job' ? below(one.path, 'leader') : one.path) === recipe.path));
   // Without a path, the page chooses once, so that the pane does not change under the user's hands.
   const isKnown = (data ?? answer.error) && (found.data ?? found.error),
@@ -60,6 +61,10 @@ export function RecipesPage({ path, servers, isReadOnly }: { path: string; serve
   );
   const caveats = data ? caveatsOf(data) : [],
     isEmpty = !shown && isKnown;
+  const detail = recipe && (
+    <Detail key={recipe.path} recipe={recipe} take={() => take(recipe)} short={shortNames(servers.map(server => server.name))} />
+  );
+  const isOfJob = work.some(one => one.kind === 'job' && below(one.path, 'leader') === shown);
   const troubles = (
     <>
       <Trouble answer={answer} what="the recipes" />
@@ -91,11 +96,12 @@ export function RecipesPage({ path, servers, isReadOnly }: { path: string; serve
               <>
                 <Trouble answer={status} what="the status" />
                 <WorkDetail work={status.data} act={act} />
+                {status.data.service && detail}
               </>
             ) : recipe ? (
-              <Detail key={recipe.path} recipe={recipe} take={() => take(recipe)} short={shortNames(servers.map(server => server.name))} />
+              detail
             ) : data && shown && status.error?.code === 'no-node' ? (
-              <Gone path={shown} caveats={caveats} />
+              <Gone path={shown} caveats={isOfJob ? [ASIDE] : caveats} />
             ) : (
               shown && <Trouble answer={status.error?.code === 'no-node' ? answer : status} what="the status" />
             )}

@@ -110,7 +110,7 @@ function titleOf(servers: number, compared: number, differences: number) {
   const verdict = differences
     ? `, ${plural(differences, 'difference')}`
     : servers > 1 && compared === servers
-      ? ', all configured alike'
+      ? ', alike in their shared settings'
       : '';
   return plural(servers, 'server') + verdict;
 }

@@ -146,7 +146,7 @@ function titleOf({ total, unasked, more, sessions }: Sessions, like: string, soo
 }
 
 function whyEmpty({ unasked }: Sessions, like: string, isStale: boolean) {
-  if (like) return 'No session’s address, id or role contains that text.';
+  if (like) return 'No session’s address or id contains that text. To find a role, type its path, beginning with /.';
   const none = unasked.length ? 'No client is connected to the servers that answered.' : 'No client is connected.';
   return isStale ? `${none} Sessions do not expire while there is no quorum.` : none;
 }

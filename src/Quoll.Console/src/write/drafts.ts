@@ -13,7 +13,7 @@ export interface Draft {
   step: 'write' | 'review' | 'conflict';
   /** What somebody else has saved meanwhile. */
   theirs: Znode | null;
-  /** The data, in base64, of the saves that may or may not have arrived. */
+  /** The data, in base64, of the saves that were sent, and may have arrived. */
   unconfirmed: string[];
 }
 

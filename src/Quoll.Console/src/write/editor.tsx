@@ -57,13 +57,14 @@ export function Editor({ path, isNew, close, saved }: Props) {
   };
   const save = async ({ version, czxid }: Znode): Promise<void> => {
     const data = toBase64(bytes);
+    // In place, so that the editor to which the user may return during the save knows of it, too.
+    draft.unconfirmed.push(data);
     busy(true);
     refuse(null);
     try {
       finish(await change<Znode | Made>('PUT', `znodes${encodePath(path)}`, { data, version, czxid }));
     } catch (error) {
       const { code, znode } = error as Refusal;
-      if (code === 'silent' || code === 'unknown') set({ unconfirmed: [...draft.unconfirmed, data] });
       if (code !== 'changed' || !znode) return refuse(error as Refusal);
       // Large data comes only when it is asked for.
       const isCut = znode.data === null && znode.length > 0,

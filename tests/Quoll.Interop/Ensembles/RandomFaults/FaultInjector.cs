@@ -169,7 +169,7 @@ internal sealed class FaultInjector(EnsembleRun ensemble, Lan lan, FaultyDisk[] 
         var ledBefore = await HasModeAsync(number, "leader");
 
         // Waiting for the victim of another fault would prolong that fault.
-        var shell = new QuollShell(ensemble[number].Address) { IsPatient = false };
+        var shell = new QuollShell(ensemble[number].Address);
         var (code, printed) = await shell.RunAsync(["leader", $"{number}", .. ServerGroup.Super]);
         note($"quoll leader: {string.Join(' ', printed)}");
         return code != 0 || ledBefore

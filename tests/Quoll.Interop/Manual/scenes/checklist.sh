@@ -1,8 +1,7 @@
 # shellcheck shell=bash
 scene_checklist() {
-  # A pause of a busy machine must neither cause an election, nor make a server miss the default 2 s for its answer.
-  sed -Ei 's/^ *quoll init prod --servers .*/& --set leaderTimeout=5000/
-    s/^ *quoll (status|doctor)( --all)?$/& --timeout 60s/' /mnt/waiting/*
+  # A pause of a busy machine must not cause an election.
+  sed -Ei 's/^ *quoll init prod --servers .*/& --set leaderTimeout=5000/' /mnt/waiting/*
   machines 1 2 3
   for id in 1 2 3; do ssh "zk$id" systemctl start quoll; done
   run '--servers'

@@ -35,7 +35,6 @@ try_without_migrating() {
   as_shown "$doctor" . "$doctor" | shows ', 0 differ'
   run 'quoll history'
   run 'quoll backup'
-  sed -i 's/^quoll top -n 1/& --timeout 60s/' /mnt/waiting/* # a busy machine can exceed the default 2 s
   quoll lock /jobs/report --server 127.0.0.1 -- bash -e "$(take 'quoll locks')" | shows '/jobs/report: lock, held'
   run 'quoll restore'
   begin dataDir=copy

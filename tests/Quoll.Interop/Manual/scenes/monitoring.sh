@@ -3,7 +3,6 @@ scene_monitoring() {
   init_ensemble
   have_kept zk1:2281
   run 'quoll status'
-  sed -i 's/^quoll top -n 1/& --timeout 60s/' /mnt/waiting/* # a busy machine can exceed the default 2 s
   run 'quoll top'
   read_the_log
   turn_on_the_audit_log

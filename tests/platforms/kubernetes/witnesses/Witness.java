@@ -1,3 +1,4 @@
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
@@ -6,6 +7,7 @@ import org.apache.curator.framework.state.ConnectionState;
 import org.apache.curator.retry.RetryForever;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 
@@ -13,12 +15,15 @@ import org.apache.zookeeper.ZooKeeper;
 public class Witness {
     public static void main(String[] arguments) throws Exception {
         for (int i = 0; i < 20; i++) {
-            ZooKeeper idle = new ZooKeeper(arguments[0], 30_000, event -> {
-                if (event.getState() == org.apache.zookeeper.Watcher.Event.KeeperState.Expired) {
+            CountDownLatch connected = new CountDownLatch(1);
+            new ZooKeeper(arguments[0], 30_000, event -> {
+                if (event.getState() == KeeperState.SyncConnected) {
+                    connected.countDown();
+                } else if (event.getState() == KeeperState.Expired) {
                     System.out.println("expired idle");
                 }
             });
-            idle.exists("/", false);
+            connected.await();
         }
         ZooKeeper writer = contend(arguments[0], "first").getZookeeperClient().getZooKeeper();
         contend(arguments[0], "second");
