@@ -24,6 +24,9 @@ internal static class Failover
                     HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError,
                 } => true,
 
+                // The handler's ConnectTimeout has passed.
+                OperationCanceledException { InnerException: TimeoutException } => true,
+
                 // The instance may have done the work.
                 TimeoutRejectedException or HttpRequestException =>
                     attempt.Context.GetRequestMessage()?.Method == HttpMethod.Get,
@@ -39,7 +42,8 @@ internal static class Failover
             FailureRatio = 0.5,
             SamplingDuration = eachTry,
             BreakDuration = eachTry,
-            ShouldHandle = attempt => ValueTask.FromResult(attempt.Outcome.Exception is TimeoutRejectedException),
+            ShouldHandle = attempt => ValueTask.FromResult(
+                attempt.Outcome.Exception is TimeoutRejectedException or { InnerException: TimeoutException }),
         }).AddTimeout(eachTry)).SelectPipelineByAuthority();
     }
 }

@@ -36,7 +36,7 @@ internal static class Web
         var http = services.AddZooKeeperServiceDiscovery().AddHttpClient("");
         http.AddFailover(eachTry, total);
 
-        // DNS resolves a name until its first instance appears, and may be slow to fail.
+        // A dead machine refuses no connection, and DNS may be slow to fail for a name without instances.
         http.UseSocketsHttpHandler((handler, _) => handler.ConnectTimeout = TimeSpan.FromSeconds(1));
     }
 

@@ -1,7 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Quoll.Recipes;
+using Quoll.Samples.SearchCluster;
 
 namespace Quoll.Integrations.Tests;
 
@@ -87,6 +89,33 @@ public sealed class NamedCallTests : WebHosts
         await dead.DisposeAsync();
 
         Assert.Equal("a", await (await waiting).Content.ReadAsStringAsync());
+    }
+
+    [Fact]
+    public async Task The_recipe_repeats_any_call_whose_connection_has_timed_out()
+    {
+        var a = await StartAsync("a");
+        var attempts = 0;
+        var services = new ServiceCollection().AddSingleton<IConfiguration>(new ConfigurationBuilder().Build());
+        var http = services.AddServiceDiscovery().AddHttpClient("");
+        http.AddFailover(TimeSpan.FromSeconds(20), TimeSpan.FromSeconds(90));
+        http.UseSocketsHttpHandler((handler, _) =>
+        {
+            handler.ConnectTimeout = TimeSpan.FromSeconds(1);
+            handler.ConnectCallback = async (context, timeout) =>
+            {
+                if (Interlocked.Increment(ref attempts) == 1)
+                    await new TaskCompletionSource().Task.WaitAsync(timeout);
+                var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+                await socket.ConnectAsync(context.DnsEndPoint, timeout);
+                return new NetworkStream(socket, ownsSocket: true);
+            };
+        });
+        await using var caller = services.BuildServiceProvider();
+
+        using var answer = await caller.GetRequiredService<HttpClient>().PostAsync(a.Address, null);
+
+        Assert.Equal("a", await answer.Content.ReadAsStringAsync());
     }
 
     [Fact]

@@ -6,6 +6,10 @@ replicas: 3
 # RollingUpdate restarts the servers one by one. With OnDelete, a pod gets new values only when you delete it.
 updateStrategy: RollingUpdate
 
+# The pause between two pods of an update. It must exceed the time for which your DNS keeps a pod's address.
+# 0 means 30 s, or 10 s with seven or more servers.
+minReadySeconds: 0
+
 # true stops ALL servers and the backups, and starts an idle pod on each volume, for example to restore a backup.
 maintenance: false
 

@@ -32,8 +32,8 @@ internal sealed class MemberRoutes(AdminSubject subject)
     private static readonly TimeSpan ViewersWait = FourLetterWord.ShortLimit + TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// A question stays open after its viewer has given up, and no other is asked meanwhile. Closed ones would collect
-    /// in a paused server's queue of connections, and exceed its <c>maxClientCnxns</c> when it continues.
+    /// The first question stays open after its viewer has given up, and later viewers share it. Closed ones would
+    /// collect in a paused server's queue of connections, and exceed its <c>maxClientCnxns</c> when it continues.
     /// </summary>
     private static readonly FourLetterWord Words =
         new(Tls: null) { Limit = TimeSpan.FromSeconds(30), LookupLimit = null };
@@ -42,7 +42,7 @@ internal sealed class MemberRoutes(AdminSubject subject)
         new(Contact.Late, null, FourLetterWord.WhyLate(FourLetterWord.ShortLimit));
 
     private readonly ServerQuestions _questions = new(Words);
-    private readonly ConcurrentDictionary<string, Task> _lateQuestions = new();
+    private readonly ConcurrentDictionary<string, Task<WordAnswer>> _openQuestions = new();
     private readonly ConcurrentDictionary<long, SemaphoreSlim> _turns = new();
     private readonly ConcurrentDictionary<string, (long Until, WordAnswer Answer)> _refusals = new();
     private readonly Lock _gate = new();
@@ -77,7 +77,7 @@ internal sealed class MemberRoutes(AdminSubject subject)
             await turns.WaitAsync(stop);
             try
             {
-                return await SendUnlessLateAsync(route.Questions, server, text, stop);
+                return await SendOrShareAsync(route.Questions, server, text, stop);
             }
             finally
             {
@@ -89,19 +89,24 @@ internal sealed class MemberRoutes(AdminSubject subject)
     private static ClientAddresses SecureAddressesIn(ServerConfig config) =>
         new(config.Quorum.Ensemble!, usesTls: true, config.Tls.Port);
 
-    private async Task<WordAnswer> SendUnlessLateAsync(
+    private async Task<WordAnswer> SendOrShareAsync(
         ServerQuestions questions, string server, string text, CancellationToken stop)
     {
-        if (_lateQuestions.TryGetValue(server, out var open) && !open.IsCompleted)
-            return Late;
-        var question = questions.Send(server, text, CancellationToken.None);
+        // Each series of questions begins with srvr, so no other word reaches a paused server again and again.
+        var staysOpen = text == "srvr";
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var question = staysOpen && _openQuestions.GetValueOrDefault(server) is { IsCompleted: false } open
+            ? open
+            : questions.Send(server, text, staysOpen ? CancellationToken.None : end.Token);
+        if (staysOpen)
+            _openQuestions[server] = question;
         try
         {
             return await question.WaitAsync(ViewersWait, stop);
         }
         catch (TimeoutException)
         {
-            _lateQuestions[server] = question;
+            await end.CancelAsync();
             return Late;
         }
     }

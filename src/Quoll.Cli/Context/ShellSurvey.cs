@@ -23,11 +23,11 @@ internal sealed class ShellSurvey : IAsyncDisposable
     private readonly CancellationToken _stop;
 
     /// <param name="invocation">The command.</param>
-    /// <param name="isProbe">The caller has a short limit of its own, and needs the reason before that.</param>
-    public ShellSurvey(Invocation invocation, bool isProbe = false)
+    /// <param name="isHurried">For a probe, which has a short limit of its own, and for a live view.</param>
+    public ShellSurvey(Invocation invocation, bool isHurried = false)
     {
         var options = invocation.Shell.Settings.Client(invocation.Parsed);
-        var limit = isProbe ? FourLetterWord.ShortLimit : FourLetterWord.UsualLimit;
+        var limit = isHurried ? FourLetterWord.ShortLimit : FourLetterWord.UsualLimit;
         var words = new FourLetterWord(options.Tls) { Limit = limit }.Within(invocation.Timeout);
         _options = options with { RequestTimeout = words.Limit, Connect = words.Dialer.ConnectAsync };
         (_invocation, _stop) = (invocation, invocation.Stop);

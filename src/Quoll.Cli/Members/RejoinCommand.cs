@@ -6,6 +6,7 @@ using Quoll.Server.Files;
 using Quoll.Server.Host;
 using Quoll.Storage;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Members;
 
@@ -70,8 +71,18 @@ internal static class RejoinCommand
     {
         if (invocation.Shell.Settings.Yes(invocation.Parsed))
             return;
-        var server = await ShellSurvey.AskAsync(
-            invocation, ServerAccess.Adopt(invocation, config) ?? OwnAddress.Of(config));
+        SurveyedServer server;
+        try
+        {
+            server = await ShellSurvey.AskAsync(
+                invocation, ServerAccess.Adopt(invocation, config) ?? OwnAddress.Of(config));
+        }
+        catch (UsageException e)
+        {
+            invocation.Console.Note(e.Message);
+            server = new(OwnAddress.Of(config), Contact.Distrusted);
+        }
+
         if (server.HasRole || server.Contact != Contact.Answered)
         {
             var state = server.HasRole ? $"serves the ensemble's data, as a {server.Mode}" : "may serve clients";

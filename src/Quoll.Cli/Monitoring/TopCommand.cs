@@ -26,8 +26,8 @@ internal static class TopCommand
         return shell.Define("top", help, StreamedOutput.Of(async invocation =>
         {
             var period = TimeSpan.FromSeconds(Math.Clamp(invocation.Get(every)!.Value.TotalSeconds, 0.1, 3600));
-            await using var survey = new ShellSurvey(invocation);
             var updates = invocation.Get(count) ?? int.MaxValue;
+            await using var survey = new ShellSurvey(invocation, isHurried: updates == int.MaxValue);
             if (invocation.Console.IsTerminal && invocation.Format == OutputFormat.Text && updates > 1)
                 await ShowAsync(invocation, TakeAsync, period, updates);
             else

@@ -10,7 +10,7 @@ namespace Quoll.Cli;
 /// <summary><c>services</c>: lists the instances of services. Exits with 1 if none of a named one serves.</summary>
 internal static class ServicesCommand
 {
-    private static readonly string[] Heads = ["service", "state", "address", "session", "since"];
+    private static readonly string[] Heads = ["service", "state", "address", "session", "registered"];
 
     public static Command Create(ShellContext shell)
     {
@@ -34,11 +34,21 @@ internal static class ServicesCommand
             var services = await ReadAsync(invocation, reads, path, names);
             if (services.Count > 0 || invocation.Format == OutputFormat.Json)
                 invocation.Show(() => ToText(services), () => ToJson(services));
-            if (names.Length == 0)
-                invocation.Console.Note($"Found no service below {path}.");
+            var shown = wanted is null ? path : ZnodePaths.Join(path, names[0]);
             if (wanted is not null && services is [var only])
-                Alert(invocation, ZnodePaths.Join(path, only.Name), only.Status.Reasons);
+                Alert(invocation, shown, only.Status.Reasons);
+            if (names is [] || (wanted is not null && services is [{ Status.Instances: [] }]))
+                await ExplainAbsenceAsync(invocation, reads, shown, isNamed: wanted is not null);
         }, name, below);
+    }
+
+    private static async Task ExplainAbsenceAsync(Invocation invocation, ClientReads reads, string path, bool isNamed)
+    {
+        var suspects = isNamed ? "the name, the chroot and --path" : "the chroot and --path";
+        if (await reads.StatAsync(path) is null)
+            invocation.Console.Note($"{path} does not exist. Check {suspects}.");
+        else if (!isNamed)
+            invocation.Console.Note($"Found no service below {path}.");
     }
 
     // As with callers, case does not matter, and lower case wins. An exact name comes first, so that each can be named.

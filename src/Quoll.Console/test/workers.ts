@@ -104,7 +104,7 @@ const ATTENTION = {
       '/orders/2': instance('2', { address: 'b', unhealthy: true }),
     });
     const page = await open('recipes/registry/orders');
-    await see('.one >> text=No instance serves: 1 unhealthy, 1 away.');
+    await see('.one >> text=No instance is healthy and in service: 1 unhealthy, 1 away.');
     assert.match(await page.innerText('[aria-label=Instances]'), /<b>a<\/b>:80\s+away[^]*b:80\s+unhealthy/);
     await see('.item:has-text("/registry/orders"):has-text("none serves")');
     await create('/registry/orders/3', { '': instance('3', { address: 'c' }) });

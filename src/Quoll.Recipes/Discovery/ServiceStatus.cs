@@ -34,7 +34,7 @@ internal sealed record ServiceStatus(IReadOnlyList<ListedInstance> Instances)
     public IReadOnlyList<(string Name, string Text)> Reasons =>
         Count(ListedInstance.Serving) > 0 ? []
         : Instances.Count == 0 ? [("noInstances", "The service has no instance.")]
-        : [("noneServes", $"No instance serves: {Tally}.")];
+        : [("noneServes", $"No instance is healthy and in service: {Tally}.")];
 
     /// <summary>Such as <c>2 serving, 1 away</c>.</summary>
     public string Tally => string.Join(

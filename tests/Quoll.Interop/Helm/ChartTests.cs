@@ -175,6 +175,18 @@ public sealed class ChartTests
     }
 
     [Theory]
+    [InlineData(3, "30")]
+    [InlineData(7, "10")]
+    public async Task Clients_get_each_pods_name_and_an_update_waits_for_DNS(int replicas, string pause)
+    {
+        var names = Enumerable.Range(0, replicas).Select(n => $"zk-quoll-{n}.zk-quoll-headless.shop.svc.cluster.local");
+        var chart = await Manifests.RenderAsync([$"replicas={replicas}"]);
+
+        Assert.Contains($" {string.Join(":2181,", names)}:2181\n", await Manifests.NotesAsync($"replicas={replicas}"));
+        Assert.Equal(pause, chart.One("StatefulSet").Text("spec.minReadySeconds"));
+    }
+
+    [Theory]
     [InlineData("17 * * * *", "3600")]
     [InlineData("17 3 * * *", "86400")]
     public async Task A_finished_backup_job_is_kept_until_the_next_run(string schedule, string seconds)

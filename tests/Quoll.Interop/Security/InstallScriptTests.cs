@@ -111,6 +111,8 @@ public sealed class InstallScriptTests
 
     [Fact]
     public Task No_option_installs_a_certificate_that_would_not_start_or_that_peers_refuse() => RunAsync("""
+        quoll init prod --set server.2=127.0.0.2:2888:3888
+        works --update
         cp -r prod older
         issue() {
           openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key -subj /CN=server.1 \
@@ -131,6 +133,15 @@ public sealed class InstallScriptTests
         quoll init prod --renew
         quoll init prod --change-ca finish
         refuses --update 'would refuse this certificate'
+        """);
+
+    [Fact]
+    public Task A_fault_that_the_server_already_has_does_not_delay_a_renewal() => RunAsync("""
+        echo 7 > data/version-2
+        if quoll doctor --offline etc/zoo.cfg; then exit 1; fi
+        quoll init prod --renew
+        works --renew
+        is_installed server.pem
         """);
 
     [Fact]

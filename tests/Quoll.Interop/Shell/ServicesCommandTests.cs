@@ -17,7 +17,8 @@ public sealed class ServicesCommandTests
         await using var server = await ServerProcess.StartAsync(kind);
         await using var client = await ConnectAsync(server);
         var registry = new ServiceRegistry(client, "/services");
-        Assert.Contains("Found no service below /services.", Run(server, "quoll services").Success().Errors);
+        Assert.Contains("/services does not exist. Check the chroot", Run(server, "quoll services").Success().Errors);
+        Assert.Contains("/services/shop does not exist. Check", Run(server, "quoll services shop").Errors);
         await registry.RegisterAsync(new() { Name = "Shop", Address = "::1", Port = 80, IsEnabled = false });
         await registry.RegisterAsync(new() { Name = "Shop", Address = "b\nc", SslPort = 443, IsHealthy = false });
         await client.PutAsync("/services/Shop/note", "no instance");
@@ -28,7 +29,8 @@ public sealed class ServicesCommandTests
         Assert.Matches(
             $@"\nShop +away +\[::1\]:80 +{client.Session} .*\nShop +unhealthy +b c:443 \(TLS\) .*\nempty( +-){{4}}\n\z",
             all.Output);
-        Assert.Equal((1, "/services/Shop: No instance serves: 1 unhealthy, 1 away.\n"), (named.ExitCode, named.Errors));
+        Assert.Equal(1, named.ExitCode);
+        Assert.Equal("/services/Shop: No instance is healthy and in service: 1 unhealthy, 1 away.\n", named.Errors);
         Assert.Equal("noneServes", $"{JsonNode.Parse(named.Output)!["services"]![0]!["alerts"]![0]}");
         Assert.Equal(1, Run(server, "quoll services empty").ExitCode);
         Assert.Equal(1, Run(server, "quoll services unknown").ExitCode);

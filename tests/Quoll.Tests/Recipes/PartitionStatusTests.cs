@@ -191,6 +191,17 @@ public sealed class PartitionStatusTests : PartitionScene
     }
 
     [Fact]
+    public async Task The_note_of_a_settled_assignment_is_no_missing_report()
+    {
+        Start("a", 2, (_, token) => TakeAsync(1000, token), Client);
+        Pass(2);
+
+        await Admin.SetAsync($"{Path}/members", "7");
+
+        Assert.Empty((await StatusAsync()).Alerts);
+    }
+
+    [Fact]
     public async Task Trouble_that_a_quota_keeps_out_is_an_alert_until_its_report_fits()
     {
         var fails = new TaskCompletionSource();

@@ -27,7 +27,7 @@ public sealed class ServerHealthTests
     {
         const string Released = """
             {"server":{"name":"zk1:2181","id":1,"self":true,"role":"leader","why":""},"members":null,
-            "learners":[2,3],"numbers":{},"ofTree":[{"weight":1,"what":"","advice":""}],
+            "learners":[2,3],"numbers":{},"ofTree":[{"code":"later","weight":1,"what":"","advice":""}],
             "secret":{"use":"none","fingerprint":null},"brokenLinks":[],"advice":[],
             "revoked":{"subjects":0,"fingerprint":"","isFileUnusable":false},
             "room":{"plain":0,"tlsBytes":0,"freeSlots":null,"freePlain":1,"freeTlsBytes":1}}
@@ -38,7 +38,7 @@ public sealed class ServerHealthTests
 
         Assert.Equal((ServerRole.Leader, Weight.Warning), (report.Server.Role, report.OfTree[0].Weight));
         Assert.Empty(OwnReports.From(report).BrokenLinks);
-        Assert.Equal("", report.OfTree[0].Code);
+        Assert.Equal("later", report.OfTree[0].Code);
         Assert.Equal("leader", (string?)written["server"]!["role"]);
         Assert.Equal(1, (int?)written["ofTree"]![0]!["weight"]);
     }

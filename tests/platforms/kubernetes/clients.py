@@ -29,7 +29,7 @@ def session_at(release: Release, ordinal: int) -> Iterator[str]:
 
 
 class Writer:
-    """Creates znodes in one session, through the Service. With TLS, it reads client.pem and trust.pem for each connection."""
+    """Creates znodes in one session at the Service. With TLS, each connection reads client.pem and trust.pem."""
 
     def __init__(self, release: Release) -> None:
         self._release, self._stopped = release, threading.Event()

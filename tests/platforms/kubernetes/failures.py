@@ -62,7 +62,7 @@ def all_pods(zk: Release) -> None:
     """After an upgrade from the last release, all pods are deleted at once."""
     zk.run(f'helm install zk "$RELEASED_CHART" {IMAGE} {MANY_SESSIONS} --wait')
     with Witnesses(zk, zk.block("headless:2181").strip()) as witnesses:
-        zk.upgrade("")
+        zk.upgrade("--set minReadySeconds=0")
         witnesses.check()
         before = zk.servers()
         zk.run("kubectl delete pods --wait=false --selector app.kubernetes.io/component=server")
@@ -83,7 +83,7 @@ def large_restore(zk: Release) -> None:
     with Witnesses(zk) as witnesses:
         saved, expected = witnesses.written(), zk.inside(0, digest)
         zk.follow("--from=cronjob")
-        zk.inside(0, "quoll deleteall /large")
+        zk.inside(0, "quoll deleteall /large --yes")
         for step in "maintenance=true", "quoll restore", "--stdin":
             zk.follow(step)
         zk.run("kubectl exec zk-quoll-volume-1 -- sh -c 'truncate --size=-1 /data/restored/version-2/snapshot.*'")

@@ -9,7 +9,8 @@ from cluster import Cluster, Json, Pod
 from commands import attempt, run, until
 from manual import Manual
 
-IMAGE = "--set image.repository=registry.example.com/quoll"
+# The usual pause between two pods is for clients that depend on DNS, and would only lengthen most scenarios.
+IMAGE = "--set image.repository=registry.example.com/quoll,minReadySeconds=10"
 SHARED_NODES = "--set requireSeparateNodes=false"
 UPGRADE = 'helm upgrade zk "$CHART" --reuse-values'
 AS_SUPER = "--auth digest:super:$(cat /secret/super-password)"
@@ -71,12 +72,12 @@ class Release:
 
     def claim_folder(self, name: str, folder: str) -> None:
         """Creates a claim for a folder that all nodes share, as they would network storage."""
-        common = {"accessModes": ["ReadWriteMany"], "storageClassName": ""}
-        self.cluster.call("POST", "persistentvolumes", {"metadata": {"name": f"{self.namespace}-{name}"}, "spec": {
+        volume, common = f"{self.namespace}-{name}", {"accessModes": ["ReadWriteMany"], "storageClassName": ""}
+        self.cluster.call("POST", "persistentvolumes", {"metadata": {"name": volume}, "spec": {
             **common, "capacity": {"storage": "1Gi"}, "hostPath": {"path": folder}}})
         self.cluster.call("POST", f"namespaces/{self.namespace}/persistentvolumeclaims", {
             "metadata": {"name": name},
-            "spec": {**common, "volumeName": f"{self.namespace}-{name}", "resources": {"requests": {"storage": "1Gi"}}}})
+            "spec": {**common, "volumeName": volume, "resources": {"requests": {"storage": "1Gi"}}}})
 
     def break_server(self, ordinal: int, is_broken: bool = True) -> None:
         """Keeps a server from starting, by giving its volume another server's id."""

@@ -69,7 +69,7 @@ def main() -> int:
 
     releases = [Release(name, cluster, manual, variables) for name in arguments.scenarios]
     results = [passes(release) for release in releases if ALL[release.namespace] in ALONE]
-    with ThreadPoolExecutor(max_workers=5) as pool:
+    with ThreadPoolExecutor(max_workers=4) as pool:
         results += pool.map(passes, [release for release in releases if ALL[release.namespace] not in ALONE])
     if sum(results) == len(ALL) and manual.unused:
         print("failed to run these blocks of the manual:", *manual.unused, sep="\n")

@@ -8,7 +8,9 @@ spec:
   serviceName: {{ include "quoll.name" . }}-headless
   # The first pod is not ready without the others. Updates still take one pod at a time.
   podManagementPolicy: Parallel
-  minReadySeconds: 10
+  # Until DNS has forgotten a restarted pod's address, the next must not stop: two dead addresses can cost a client its
+  # session. Clients of seven servers make shorter attempts, and their update must fit into Helm's five minutes.
+  minReadySeconds: {{ .Values.minReadySeconds | default (ternary 30 10 (le (int .Values.replicas) 5)) }}
   updateStrategy:
     {{- if eq (toString .Values.updateStrategy) "OnDelete" }}
     type: OnDelete

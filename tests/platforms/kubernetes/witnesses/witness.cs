@@ -15,7 +15,7 @@ for (var number = 0; await pauses.WaitForNextTickAsync(); number++)
         await writer.CreateAsync($"/dotnet{number}");
         Console.WriteLine($"wrote dotnet{number}");
     }
-    catch (ZooKeeperException e) when (e is ConnectionLossException or RequestTimeoutException or SessionExpiredException)
+    catch (Exception e) when (e is ConnectionLossException or RequestTimeoutException or SessionExpiredException)
     {
         Console.WriteLine($"unconfirmed dotnet{number}");
     }
