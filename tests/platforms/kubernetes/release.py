@@ -9,10 +9,11 @@ from cluster import Cluster, Json, Pod
 from commands import attempt, run, until
 from manual import Manual
 
+IMAGE = "--set image.repository=registry.example.com/quoll"
 # The usual pause between two pods is for clients that depend on DNS, and would only lengthen most scenarios.
-IMAGE = "--set image.repository=registry.example.com/quoll,minReadySeconds=10"
+QUICK = "--set minReadySeconds=10"
 SHARED_NODES = "--set requireSeparateNodes=false"
-UPGRADE = 'helm upgrade zk "$CHART" --reuse-values'
+UPGRADE = f'helm upgrade zk "$CHART" --reuse-values {QUICK}'
 AS_SUPER = "--auth digest:super:$(cat /secret/super-password)"
 
 
@@ -61,7 +62,7 @@ class Release:
         return f"--values {file}"
 
     def install(self, options: str = "") -> None:
-        self.run(f'helm install zk "$CHART" {IMAGE} --wait {options}')
+        self.run(f'helm install zk "$CHART" {IMAGE} {QUICK} --wait {options}')
 
     def upgrade(self, options: str) -> None:
         self.run(f"{UPGRADE} --wait --timeout 10m {options}")
