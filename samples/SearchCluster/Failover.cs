@@ -1,10 +1,9 @@
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Http.Resilience;
 using Polly;
 using Polly.CircuitBreaker;
 using Polly.Timeout;
 
-namespace Quoll.Samples.SearchCluster;
+namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Repeats a call while that is safe, and avoids an instance whose calls time out.</summary>
 internal static class Failover

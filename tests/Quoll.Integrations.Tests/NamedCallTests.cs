@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Quoll.Recipes;
-using Quoll.Samples.SearchCluster;
 
 namespace Quoll.Integrations.Tests;
 

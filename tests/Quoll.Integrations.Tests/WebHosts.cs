@@ -6,7 +6,6 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Quoll.Client;
 using Quoll.Extensions;
 using Quoll.Recipes;
-using Quoll.Samples.SearchCluster;
 using Quoll.ServiceDiscovery;
 using Quoll.Testing;
 
