@@ -34,7 +34,7 @@ internal sealed class ShellSettings
 
     private readonly Option<TimeSpan?> _timeout =
         ShellCommands.Time("--timeout",
-            "Request timeout and session timeout. Default: 10s, but 2s for a server's state.");
+            "Request timeout and session timeout. Default: 10s, but 2s for health and an endless top.");
 
     private readonly Option<string[]> _auth = new("--auth")
     {

@@ -37,6 +37,8 @@ internal static class RejoinCommand
             + "quoll rejoin /etc/quoll/zoo.cfg --from 2";
         return shell.Define("rejoin", help, async invocation =>
         {
+            if (shell.Settings.IsServerGiven(invocation.Parsed))
+                throw new UsageException("rejoin changes a server's files. Run it on that machine, without --server.");
             var config = Read(invocation.Get(file));
             var rejoining = Open(invocation, config, invocation.Get(file), invocation.Get(from));
             if (rejoining.IsServerRunning)

@@ -18,7 +18,7 @@ public sealed partial class PrometheusTests : IDisposable
 
     // Only the standalone server has certificates, a backup and a quota.
     private static readonly string[] OfStandaloneTest =
-        ["CertificateEnds", "ConnectedCertificateEnds", "BackupIsOld", "QuotaRefusesWrites"];
+        ["CertificateEnds", "CertificateIsUnusable", "ConnectedCertificateEnds", "BackupIsOld", "QuotaRefusesWrites"];
 
     private readonly TempDirectory _files = new();
     private readonly HttpClient _http = new();

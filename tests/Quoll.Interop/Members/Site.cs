@@ -136,7 +136,7 @@ internal sealed class Site(ServerKind kind = ServerKind.Quoll) : ServerGroup
     /// <summary>Waits until the server stays out, and returns the words of the command that its log names.</summary>
     public async Task<string[]> UntilConflictAsync(int number)
     {
-        const string Before = "run: quoll ";
+        const string Before = "run there: quoll ";
         await this[number].UntilSaidAsync(Before);
         Assert.Equal("", await ModeAsync(number));
         var line = this[number].Output.Split('\n').Last(each => each.Contains(Before, StringComparison.Ordinal));

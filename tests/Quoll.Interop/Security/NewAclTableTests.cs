@@ -53,7 +53,7 @@ public sealed class NewAclTableTests
     {
         const string CreateNothing = "addWatch addauth balance changes config delete deleteall delquota diff du export "
             + "find get getAcl getAllChildrenNumber getEphemerals leader listquota locks ls moveacl partitions "
-            + "reconfig reload replace sessions set setAcl stat status sync top tree whoami "
+            + "reconfig reload replace services sessions set setAcl stat status sync top tree whoami "
             + "api/sign-in api/writing";
         const string LikePut = "bench cron edit elect setquota api/queues", LikeUndelete = "api/restore";
         var console = new ShellConsole(TextWriter.Null, TextWriter.Null, TextReader.Null, isTerminal: false);

@@ -103,10 +103,14 @@ public sealed class LateOrDeadTests : IDisposable
         var first = ensemble.Servers[0];
         var shell = new QuollShell(first.Address);
         await shell.DoAsync("create", "/a");
+        string[] rejoin = ["rejoin", first.ConfigFile, "--from", "3"];
 
-        await AssertSaysAsync(shell, ["rejoin", first.ConfigFile, "--from", "3"], 2, "serves the ensemble's data");
-
+        await AssertSaysAsync(shell, rejoin, 2, "serves the ensemble's data");
+        await AssertSaysAsync(shell, [.. rejoin, "--yes", "--server", ensemble.Servers[1].Address], 2, "that machine");
         Assert.Empty(Directory.GetDirectories(first.VersionDirectory));
+
+        await shell.DoAsync([.. rejoin, "--yes"]);
+        Assert.Single(Directory.GetDirectories(first.VersionDirectory));
     }
 
     [Fact]

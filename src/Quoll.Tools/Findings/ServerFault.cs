@@ -1,6 +1,4 @@
-using Quoll.Tools.Findings;
-
-namespace Quoll.Tools.StatusClient;
+namespace Quoll.Tools.Findings;
 
 /// <summary>A fault that a Quoll server reports while it keeps its role. No quorum can rely on that server.</summary>
 /// <param name="Kind">The kind of its finding.</param>
