@@ -24,7 +24,7 @@ jobs:
       options: --privileged --init --volume /tmp --volume /dev:/dev
     steps:
       - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates curl git libicu72
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # The upgrade test builds the last release from the history.
           fetch-depth: 0
@@ -32,10 +32,10 @@ jobs:
       - run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           git config --global --add safe.directory "$GITHUB_WORKSPACE/.git"
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/setup-dotnet@v6
         with:
           global-json-file: global.json
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       - uses: mamba-org/setup-micromamba@v3
@@ -47,7 +47,7 @@ jobs:
           MINUTES: ${{ inputs.minutes || '60' }}
       # The fuzzers save their findings in tests/corpus.
       - if: ${{ !cancelled() }}
-        uses: actions/upload-artifact@v6
+        uses: actions/upload-artifact@v7
         with:
           name: nightly
           path: |

@@ -19,8 +19,8 @@ jobs:
       run:
         shell: bash
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-dotnet@v6
         with:
           global-json-file: global.json
       - name: Start the server, and store a value
@@ -34,7 +34,7 @@ jobs:
         if: ${{ !cancelled() }}
         run: dotnet run -c Release --project samples/OwnEnsemble -- demo
       - if: ${{ always() }}
-        uses: actions/upload-artifact@v6
+        uses: actions/upload-artifact@v7
         with:
           name: logs-${{ matrix.system }}
           path: |

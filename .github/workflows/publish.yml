@@ -36,10 +36,10 @@ jobs:
             echo "::error::Only the user that the variable PUBLISHER names may publish."
             exit 1
           fi
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/setup-dotnet@v6
         with:
           global-json-file: global.json
       - name: Download the draft's files

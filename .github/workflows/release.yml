@@ -18,7 +18,7 @@ jobs:
       options: --privileged --init --volume /tmp --volume /dev:/dev
     steps:
       - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates curl git libicu72
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # The version counts the commits, and the trials of upgrades build the last release.
           fetch-depth: 0
@@ -26,10 +26,10 @@ jobs:
       - run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           git config --global --add safe.directory "$GITHUB_WORKSPACE/.git"
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/setup-dotnet@v6
         with:
           global-json-file: global.json
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       # The script fetches glibc 2.28, Helm and Kubernetes with micromamba, whose archive needs bzip2.
@@ -42,13 +42,13 @@ jobs:
           DEBFULLNAME: ${{ vars.DEBFULLNAME }}
           DEBEMAIL: ${{ vars.DEBEMAIL }}
           IMAGE_REPOSITORY: ${{ vars.IMAGE_REPOSITORY }}
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         with:
           name: quoll-${{ github.ref_name }}
           path: artifacts/release
           if-no-files-found: error
       - if: ${{ failure() }}
-        uses: actions/upload-artifact@v6
+        uses: actions/upload-artifact@v7
         with:
           name: logs
           path: artifacts/tests
@@ -62,7 +62,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v7
+      - uses: actions/download-artifact@v8
         with:
           name: quoll-${{ github.ref_name }}
       - name: Attach the files to a draft release

@@ -19,8 +19,8 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-dotnet@v6
         with:
           global-json-file: global.json
       - run: dotnet test
@@ -39,7 +39,7 @@ jobs:
       options: --privileged --init --volume /tmp --volume /dev:/dev
     steps:
       - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates curl git libicu72
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # The version counts the commits.
           fetch-depth: 0
@@ -47,10 +47,10 @@ jobs:
       - run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           git config --global --add safe.directory "$GITHUB_WORKSPACE/.git"
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/setup-dotnet@v6
         with:
           global-json-file: global.json
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       # The tests install MinIO, Helm and ruff with micromamba, whose archive needs bzip2.
@@ -60,7 +60,7 @@ jobs:
           init-shell: none
       - run: ./test.sh ${{ matrix.tier }}
       - if: ${{ always() }}
-        uses: actions/upload-artifact@v6
+        uses: actions/upload-artifact@v7
         with:
           name: logs-${{ matrix.tier }}
           path: artifacts/tests

@@ -1,20 +1,8 @@
 #!/bin/bash
 # Fails if NuGet knows an advisory for a package that the program or a library depends on, or if it cannot tell.
-# It also fails if the SDK's runtime lacks patches that the packages have.
 # An ordinary build only warns of that. Tests, samples and benchmarks are not shipped, and are not checked.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-
-# The native program contains the SDK's runtime, whose advisories NuGet does not report. The runtime and its packages
-# get their patches together.
-runtime=$(dotnet msbuild src/Quoll.Cli -getProperty:BundledNETCoreAppPackageVersion)
-packages=$(sed -nE 's/.*"Microsoft\.Extensions\.Hosting" Version="([^"]+)".*/\1/p' Directory.Packages.props)
-
-# With a tilde, a preview sorts before its release.
-if ! printf '%s\n' "${packages:?}" "${runtime:?}" | tr - '~' | sort --version-sort --check=quiet; then
-  echo "audit.sh: the SDK has the runtime $runtime, but .NET's packages are at $packages; install the latest SDK" >&2
-  exit 1
-fi
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

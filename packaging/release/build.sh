@@ -18,6 +18,7 @@ for architecture in amd64 arm64; do
   packaging/deb/build.sh "$release" "${programs[$architecture]}"
   packaging/image/build.sh "$release" "${programs[$architecture]}"
 done
+packaging/release/runtime.sh "${programs[amd64]}"
 dotnet pack src/Quoll.Cli "${options[@]}" -p:AsTool=true --output "$release"
 packaging/image/combine.sh "$release" "$version"
 packaging/helm/build.sh "$release" "${programs[amd64]}"

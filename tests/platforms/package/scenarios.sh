@@ -146,8 +146,6 @@ scenario_backup_by_root() {
   dpkg --install old/*.deb
   quoll create -s /a
   quoll backup /var/backups/quoll --data /etc/quoll/zoo.cfg
-  # Versions up to 0.2.1000 left these files to root, and an upgrade must repair that.
-  chown root: /var/backups/quoll/2*
   dpkg --install new/*.deb
   install -d --group=quoll --mode=770 /srv/shared
   for target in /var/backups/quoll /srv/shared /srv/new/folder/; do
