@@ -11,13 +11,14 @@ trap 'end_programs; rm -rf "$desk"' EXIT
 cd "$desk"
 
 choose_ports
-configure
+configure admin.enableServer=true
 serve server
 runtime=$(curl --silent --fail --noproxy '*' "http://127.0.0.1:$((port + 1))/commands/envi" |
   jq --raw-output '.["java.compiler"] | ltrimstr(".NET ")')
 stop server
+[[ $runtime == [0-9]* ]] || fail "runtime.sh: the program reports no runtime, but '$runtime'"
 
 # With a tilde, a preview sorts before its release.
-[[ $runtime == [0-9]* ]] && printf '%s\n' "$patch" "$runtime" | tr - '~' | sort --version-sort --check=quiet ||
+printf '%s\n' "$patch" "$runtime" | tr - '~' | sort --version-sort --check=quiet ||
   fail "runtime.sh: the program contains the runtime $runtime, but the latest patch is $patch"
 echo "$1 contains the runtime $runtime"

@@ -103,7 +103,7 @@ function overview({ state }) {
             text: 'zk3:2181: a write takes 212 ms to reach its disk.',
             advice: 'Move dataLogDir to a faster, dedicated disk.',
           },
-          ...(state === 'many' ? [1, 2, 3].map(silent) : []),
+          ...(state === 'many' ? [1, 2, 3].map(id => ({ ...silent(id), advice: `Start server ${id}.` })) : []),
         ],
   };
 }

@@ -141,7 +141,7 @@ public sealed class ConsoleOverTlsTests : IAsyncDisposable
 
         async Task<double> FailedHandshakesAsync()
         {
-            var words = new FourLetterWord(_site.TlsOf("app")) { Limit = PatientQuestions.Limit };
+            var words = new FourLetterWord(_site.TlsOf("app")).Within(PatientQuestions.Limit);
             var (_, text, _) = await words.AskAsync(_site.Servers[1].Address, "mntr", default);
             return MonitorNumbers.Parse(text)!["zk_unsuccessful_handshake"]!.Value;
         }

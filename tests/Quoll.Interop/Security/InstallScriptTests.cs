@@ -136,6 +136,20 @@ public sealed class InstallScriptTests
         """);
 
     [Fact]
+    public Task A_certificate_for_another_name_is_installed_only_if_peers_do_not_check_names() => RunAsync("""
+        quoll init prod --set server.2=127.0.0.2:2888:3888
+        works --update
+        openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key -subj /CN=server.1 \
+          -addext basicConstraints=CA:false -addext subjectAltName=IP:127.0.0.9 \
+          -CA prod/ca.pem -CAkey prod/ca.key > certificate
+        cat key certificate > $home/server.pem
+        refuses --renew 'would refuse this certificate'
+        echo SERVER_JVMFLAGS=-Dzookeeper.ssl.quorum.hostnameVerification=false > etc/java.env
+        works --renew
+        is_installed server.pem
+        """);
+
+    [Fact]
     public Task A_fault_that_the_server_already_has_does_not_delay_a_renewal() => RunAsync("""
         echo 7 > data/version-2
         if quoll doctor --offline etc/zoo.cfg; then exit 1; fi
