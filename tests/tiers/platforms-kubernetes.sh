@@ -17,7 +17,7 @@ machine_settings() {
   ip -brief link
   nft --stateless list ruleset
   findmnt --raw --output TARGET
-  ls -d /run/containerd /var/lib/{kubelet,containerd,cni} /var/log/pods /opt/containerd 2>&1
+  ls -d /run/containerd /var/lib/{kubelet,containerd,cni} /var/log/pods /opt/containerd 2>&1 || true
 }
 
 # Usage: build_programs FOLDER
